@@ -15,6 +15,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/style.h"
 #include "cli/output/text.h"
+#include "rehearsal/plan/time_limits.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/time_text.h"
 
@@ -28,14 +29,10 @@ std::string total_time_line(const rehearsal::Rehearsal& answer) {
 }
 
 std::string deadline_line(const rehearsal::Rehearsal& answer, std::int64_t deadline) {
-    const auto is_timed = [](const rehearsal::Step& step) {
-        return std::ranges::all_of(step.migrations,
-                                   [](const auto& each) { return each.seconds.has_value(); });
-    };
     const auto longest = std::ranges::max_element(answer.steps, {}, &rehearsal::Step::seconds);
     const bool is_blocked =
         std::ranges::any_of(answer.blockers, [](const auto& each) { return !each.object; });
-    const auto time = std::ranges::all_of(answer.steps, is_timed)
+    const auto time = std::ranges::none_of(answer.steps, rehearsal::untimed_migration)
                           ? fmt::format("{} longest drain takes about {}.",
                                         is_blocked ? "Without the blockers, the" : "The",
                                         rehearsal::estimate_text(longest->seconds))
@@ -46,11 +43,9 @@ std::string deadline_line(const rehearsal::Rehearsal& answer, std::int64_t deadl
 /// Why no number of windows is enough.
 std::string no_window_text(const rehearsal::Rehearsal& answer) {
     for (const auto& step : answer.steps) {
-        for (const auto& each : step.migrations) {
-            if (!each.seconds) {
-                return fmt::format(" The migration of {} from {} has no expected duration.",
-                                   each.vmi, each.source);
-            }
+        if (const auto* untimed = rehearsal::untimed_migration(step)) {
+            return fmt::format(" The migration of {} from {} has no expected duration.",
+                               untimed->vmi, untimed->source);
         }
     }
     return " A step is longer than the window.";

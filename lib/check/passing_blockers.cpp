@@ -88,8 +88,11 @@ std::string subject_of(const rehearsal::Blocker& blocker) {
 }
 
 PassingBlockers::PassingBlockers(const Evaluation& input) : nodes_(restarting_nodes(input)) {
+    if (nodes_.empty()) {
+        return;
+    }
     auto held = held_subjects(input.drain());
-    if (nodes_.empty() || held.empty()) {
+    if (held.empty()) {
         return;
     }
     const auto objects = after_restarts(input.dump.objects, nodes_);

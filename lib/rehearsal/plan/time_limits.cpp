@@ -30,13 +30,6 @@ namespace {
 
 using OverrunKind = Overrun::Kind;
 
-/// Null if all its migrations have a forecast.
-const Migration* untimed_migration(const Step& step) {
-    const auto found =
-        std::ranges::find_if(step.migrations, [](const auto& each) { return !each.seconds; });
-    return found == step.migrations.end() ? nullptr : &*found;
-}
-
 void add_node_times(std::int64_t node_seconds, Rehearsal& result) {
     std::int64_t earlier = 0;
     for (auto& step : result.steps) {
@@ -246,6 +239,12 @@ void check_window(std::int64_t seconds, Rehearsal& result) {
 }
 
 }  // namespace
+
+const Migration* untimed_migration(const Step& step) {
+    const auto found =
+        std::ranges::find_if(step.migrations, [](const auto& each) { return !each.seconds; });
+    return found == step.migrations.end() ? nullptr : &*found;
+}
 
 void add_time_limits(const Procedure& procedure, const Choices& choices,
                      const cluster::MoveLimits& limits, Rehearsal& result) {

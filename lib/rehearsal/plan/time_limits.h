@@ -13,6 +13,9 @@ namespace scout::rehearsal {
 inline constexpr std::string_view deadline_cause = "deadline";
 inline constexpr std::string_view window_cause = "window";
 
+/// The step's first migration without an expected duration, or null.
+[[nodiscard]] const Migration* untimed_migration(const Step& step);
+
 /// Adds the nodes' own upgrades to the times, and compares the steps with the drain deadline and
 /// the window. Call it after add_forecasts().
 void add_time_limits(const Procedure& procedure, const Choices& choices,
