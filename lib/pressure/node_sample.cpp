@@ -125,10 +125,13 @@ std::optional<std::uint64_t> hidden_pid_limit(const NodeRoots& roots, const Pods
 
 Status read_tasks(const NodeRoots& roots, const std::optional<PodsPidLimit>& view,
                   NodeSample& sample) {
-    auto most = view ? hidden_pid_limit(roots, *view) : std::nullopt;
+    std::optional<std::uint64_t> most;
+    if (view) {
+        most = hidden_pid_limit(roots, *view);
+    }
     for (const auto* name : {"sys/kernel/pid_max", "sys/kernel/threads-max"}) {
         if (const auto limit = read_kernel_file(roots.proc / name, parse_number)) {
-            most = std::min(most.value_or(*limit), *limit);
+            most = most ? std::min(*most, *limit) : *limit;
         }
     }
     if (!most) {

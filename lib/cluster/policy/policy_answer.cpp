@@ -91,8 +91,12 @@ void add_cluster_numbers(const kube::KubeVirt* kubevirt, std::vector<NumberInFor
     };
     out.push_back(
         {"disableTLS", said.disable_tls.value_or(false), origin(said.disable_tls.has_value())});
-    out.push_back({"network", said.network.empty() ? Value{} : Value{said.network.str()},
-                   origin(!said.network.empty())});
+    auto& network = out.emplace_back();
+    network.name = "network";
+    network.origin = origin(!said.network.empty());
+    if (!said.network.empty()) {
+        network.value = said.network.str();
+    }
     const auto limits = move_limits(kubevirt);
     out.push_back({"parallelMigrationsPerCluster", std::int64_t{limits.in_cluster},
                    origin(said.per_cluster.has_value())});
