@@ -222,6 +222,8 @@ class EvacuationTest(StoryTest):
     # A server that has just started refuses with 403 until it knows its roles: for some seconds that is no lack of
     # rights, and what is read is read again.
     def test_14_the_api_server_is_away(self):
+        # The Plugin leaves out a node whose agent was killed, and cannot change during the outage.
+        self.until(self.hooks_are_there, 120)
         self.vm(grace=60)
         uid = self.read()["metadata"]["uid"]
         self.tell_bed("stop apiserver")
