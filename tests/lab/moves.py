@@ -136,7 +136,12 @@ class _Watch:
         if code == 0:
             # An abort that came too late is none.
             self.move.end = self.done if self.done in ("post-copy", "paused") else "converged"
-            self.move.job = job_info(self.source, self.name, completed=True)
+            try:
+                self.move.job = job_info(self.source, self.name, completed=True)
+            except LabError:
+                # The stand-in's virt-handler undefines a domain that has left.
+                if guests.state(self.source, self.name)[0] != "absent":
+                    raise
         elif self.done == "aborted":
             self.move.end = "aborted"
         for host in (self.source, self.target):
