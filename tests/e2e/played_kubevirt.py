@@ -47,6 +47,7 @@ class Migration:
     target: str = ""
     phase: str = "Pending"
     cancelled: bool = False
+    unstored: bool = False  # admitted, but the API server did not store it
 
     @property
     def finished(self):
@@ -182,6 +183,10 @@ class PlayedKubeVirt(RealDrains):
             if (each["type"], each["status"]) == ("LiveMigratable", "False"):
                 return f"Cannot migrate VMI, Reason: {each['reason']}, Message: {each['message']}"
         with self.lock:
+            # virt-api sees only stored migrations. The API server drops the request of a client that was killed.
+            same = next((each for each in self.unfinished() if (each.name, each.vm) == (name, vm)), None)
+            if same and not dry_run and self.call("GET", moves(SPACE, name), allowed=[404])["kind"] == "Status":
+                self.forget(same)
             if other := next((each for each in self.unfinished() if each.vm == vm), None):
                 self.refused += [] if evacuation or dry_run else [vm]
                 return (f"in-flight migration detected. Active migration job ({other.name}) is currently already in "
@@ -193,6 +198,12 @@ class PlayedKubeVirt(RealDrains):
                 self.migrations.append(migration)
                 self.new_tasks.put(self.carry_out(migration))
         return None
+
+    def forget(self, migration):
+        with self.lock:
+            if not migration.unstored:
+                migration.unstored = True
+                self.migrations.remove(migration)
 
     def set_phase(self, migration, phase, state=None):
         migration.phase = phase
@@ -209,8 +220,9 @@ class PlayedKubeVirt(RealDrains):
             if created["kind"] != "Status":
                 break
             yield
-        else:  # the API server did not store it after its admission
-            self.migrations.remove(migration)
+        else:
+            self.forget(migration)
+        if migration.unstored:
             return
         while not migration.cancelled and not self.has_slot(
                 migration.source, [each for each in self.unfinished() if each.phase != "Pending"]):
