@@ -80,11 +80,11 @@ protected:
             {"status", {{"phase", "Running"}, {"nodeName", "n1"}}}};
         kube::HttpResponse response;
         response.head.status = 200;
-        const bool events = target.find("/events") != std::string_view::npos;
-        if (events || target.find("instancemigrations") != std::string_view::npos) {
+        const bool lists_events = target.find("/events") != std::string_view::npos;
+        if (lists_events || target.find("instancemigrations") != std::string_view::npos) {
             body = {{"metadata", json::object{{"resourceVersion", "1"}}}};
-            body["items"].emplace_array().push_back(events ? event() : move);
-            response.head.status = events ? events_status : 200;
+            body["items"].emplace_array().push_back(lists_events ? event() : move);
+            response.head.status = lists_events ? events_status : 200;
         }
         response.body = json::serialize(body);
         return response;
