@@ -139,7 +139,8 @@ class ImageChecks:
 
     def test_the_default_image_is_small_and_has_no_hypervisor_or_shell(self):
         self.assertLessEqual(self.default.size, SIZE_LIMIT)
-        self.assertEqual([path for path in self.default.files if re.search(r"qemu|libvirt_driver", path.name)], [])
+        hypervisor = r"qemu(?!(32|64)\.xml$)|libvirt_driver"  # qemu32 and qemu64 are CPU models
+        self.assertEqual([path for path in self.default.files if re.search(hypervisor, path.name)], [])
         self.assertIn("libvirt.so.0", [path.name for path in self.default.files])
         self.assertEqual(self.default.programs, sorted(PROGRAMS))
 
@@ -285,7 +286,7 @@ class Arm64ImageTest(ImageChecks, unittest.TestCase):
         root = cls.default.root
         # A test runs the loader as a program, and the programs need the original.
         cls.default.loader = Path(shutil.copy(cls.default.loader, root / "usr/bin/ld.so"))
-        emulate(root, [root / "usr/bin" / name for name in (*PROGRAMS, "ld.so")])
+        emulate(root, [path for path in (root / "usr/bin").iterdir() if not path.is_symlink()])
         output("clang-19", "--target=aarch64-linux-gnu", f"--sysroot={ROOT}/build/sysroot-arm64", "-fuse-ld=lld",
                "-shared", "-fPIC", ROOT / "tests/packages/emulate_self.c", "-o", root / "emulate_self.so")
         write(root / "etc/ld.so.preload", "/emulate_self.so\n")
