@@ -30,11 +30,13 @@ class PlayedAgent:
         self.server.listen()
         self.server.settimeout(TIMEOUT)
         # AddressSanitizer's default quarantine exceeds the worker's memory limit.
-        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=8"
+        address = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=8"
+        # The worker is always killed, so a race must end it at once. A symbolizer's pipes would count as a leak.
+        thread = os.environ.get("TSAN_OPTIONS", "") + ":halt_on_error=1:symbolize=0"
         self.process = subprocess.Popen(
             ["./virt-scout-listener", f"--agent-socket={path}", *options],
             cwd=binaries,
-            env={**os.environ, "ASAN_OPTIONS": sanitizer},
+            env={**os.environ, "ASAN_OPTIONS": address, "TSAN_OPTIONS": thread},
             stdout=subprocess.DEVNULL,
             **identity,
         )
