@@ -17,8 +17,7 @@ class FastGuests:
     """Guests that write faster than any link copies, and policies."""
 
     def fast_vm(self, **more):
-        # The forecast takes the first 64 MiB of the resident memory for QEMU's own.
-        return self.vm(memory="128Mi", **{WRITES: "100000", TAKES: LONGER_THAN_ANY, **more})
+        return self.vm(**{WRITES: "100000", TAKES: LONGER_THAN_ANY, **more})
 
     def policy(self, name, **fields):
         made = self.api.make(POLICIES, {

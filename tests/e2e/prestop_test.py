@@ -69,7 +69,7 @@ class PreStopStory(StoryTest):
 
 class PreStopTest(PreStopStory):
     def test_01_a_deleted_launcher_moves_and_its_target_has_the_hook(self):
-        self.vm(memory="128Mi", **{TAKES: "6", "standin.virt-scout.io/old-dirty-mib-per-second": "100000"})
+        self.vm(**{TAKES: "6", "standin.virt-scout.io/old-dirty-mib-per-second": "100000"})
         self.delete_pod()
         self.expect_moved()
         self.assertEqual(len(self.moves()), 1)

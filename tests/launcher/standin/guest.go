@@ -11,6 +11,9 @@ import (
 // How long a launcher waits for its domain to be undefined after its guest is gone.
 const undefineLimit = 15 * time.Second
 
+// QEMU's own memory, which the resident set size includes.
+const qemuKiB = 64 << 10
+
 // guest is what a launcher runs, and how that ends (dossier §3.1, §3.2). With the zero value the
 // launcher only answers.
 type guest struct {
@@ -223,7 +226,7 @@ func (g *guest) stats() string {
 		return g.real.stats()
 	}
 	text, _ := json.Marshal(object{
-		"Memory":               object{"TotalSet": true, "Total": g.memoryKiB, "RSSSet": true, "RSS": g.memoryKiB},
+		"Memory":               object{"TotalSet": true, "Total": g.memoryKiB, "RSSSet": true, "RSS": g.memoryKiB + qemuKiB},
 		"DirtyRate":            g.meter.stats(),
 		"MigrateDomainJobInfo": g.job(), "Vcpu": nil, "Net": nil, "Block": nil})
 	return string(text)
