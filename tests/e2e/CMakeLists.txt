@@ -102,7 +102,8 @@ scout_stories(rehearsal_many rehearsal FULL OPTIONS RandomClustersTest.test_many
 scout_stories(drain_many drain FULL OPTIONS ManyTest.test_random_clusters)
 scout_stories(drain_traffic drain_gates FULL OPTIONS LargeTrafficTest)
 scout_stories(drain_kills drain FULL OPTIONS ManyTest.test_kills)
-set_tests_properties(e2e_drain_many e2e_drain_kills PROPERTIES TIMEOUT 7200)
+# The longest suites start first, so that the others run beside them.
+set_tests_properties(e2e_drain_many e2e_drain_kills e2e_rehearsal_many PROPERTIES TIMEOUT 7200 COST 400)
 scout_stories(crowd crowd FULL OPTIONS CrowdTest)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     scout_stories(crowd_default_times crowd FULL OPTIONS DefaultTimesTest)
