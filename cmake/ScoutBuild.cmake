@@ -141,6 +141,10 @@ function(scout_test name)
         endif()
         set_tests_properties(${entries} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
             SKIP_REGULAR_EXPRESSION "no bed: ")
+        if(slow)
+            # A sanitized build simulates about 20 times more slowly than an optimised one.
+            set_tests_properties(${name}_slow PROPERTIES TIMEOUT 7200 COST 400)
+        endif()
         return()
     endif()
     set(suites "${CMAKE_CURRENT_BINARY_DIR}/${name}_suites.cmake")
