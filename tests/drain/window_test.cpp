@@ -13,6 +13,7 @@
 #include "drain/timing.h"
 #include "tests/drain/scenario.h"
 #include "tests/drain/simulation.h"
+#include "tests/drain/world.h"
 
 namespace scout::drain::simulation::window_test {
 namespace {
