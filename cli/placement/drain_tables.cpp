@@ -408,10 +408,8 @@ std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle
         entries.push_back(std::move(entry));
     }
     std::ranges::stable_partition(entries, [](const auto& each) { return each.tone == Tone::bad; });
-    auto unknowns = answer.unknowns;
-    std::erase_if(unknowns, [&answer](const auto& text) { return is_overrun(answer, text); });
     for (const auto& warning : answer.warnings) {
-        if (is_overrun(answer, warning.text)) {
+        if (is_overrun(warning)) {
             continue;
         }
         add_sentence(entries,
@@ -420,7 +418,7 @@ std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle
                      warning.text);
     }
     return with_step_rows(drain_screen(rehearsal_summary(answer, style), std::move(entries),
-                                       unknowns, order_section(answer, style), style),
+                                       answer.unknowns, order_section(answer, style), style),
                           {"STEP", "NODES", "RESULT", "MIGRATIONS", "DURATION", "TARGETS"},
                           answer.steps, style);
 }

@@ -297,8 +297,7 @@ void find_drain_risks(const Evaluation& input, Findings& out) {
         vms.insert(vm.vmi);
     }
     for (const auto& warning : input.drain().warnings) {
-        if (warning.code == cluster::node_condition_code ||
-            rehearsal::is_overrun(input.drain(), warning.text)) {
+        if (warning.code == cluster::node_condition_code || rehearsal::is_overrun(warning)) {
             continue;  // The node has a finding of its own.
         }
         auto problem = drain_risk(warning);
@@ -356,9 +355,9 @@ bool all_keep_failing(const std::vector<std::string>& names, const Findings& fin
 void find_drain_unknowns(const Evaluation& input, Findings& out) {
     // Both rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
-    const auto add = [&input, &out, &seen](const auto& answer) {
+    const auto add = [&out, &seen](const auto& answer) {
         for (const auto& text : answer.unknowns) {
-            if (!seen.insert(text).second || rehearsal::is_overrun(input.drain(), text)) {
+            if (!seen.insert(text).second) {
                 continue;
             }
             const auto names = answer.unknown_subjects.find(text);

@@ -228,7 +228,7 @@ struct Rehearsal {
     std::int64_t total_seconds = 0;
     std::optional<std::int64_t> drain_deadline_seconds = std::nullopt;
     std::optional<Window> window = std::nullopt;
-    /// Not in JSON, which has each of them among the blockers, unknowns or warnings.
+    /// Not in JSON. Each is also a blocker or a warning, or to_json() adds it to the unknowns.
     std::vector<Overrun> overruns = {};
 };
 BOOST_DESCRIBE_STRUCT(Rehearsal, (),

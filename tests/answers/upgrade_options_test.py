@@ -167,6 +167,7 @@ class DeadlineTest(OptionTest):
         self.cluster.vm("large", "n1", 128)
         answer = self.plan("--all --drain-deadline 1m", 3)
         self.assertEqual((answer["verdict"], answer["blockers"]), ("unknown", []))
+        self.assertEqual((len(answer["unknowns"]), answer["warnings"]), (1, []))
         self.assertTrue(answer["steps"][0]["exceedsDeadline"])
         self.assertNotEqual((answer["proposedOrder"] or {}).get("verdict"), "completes")
         findings = self.findings("--drain-deadline", "1m")

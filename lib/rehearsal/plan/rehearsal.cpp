@@ -266,7 +266,11 @@ Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& optio
 }
 
 std::string to_json(const Rehearsal& rehearsal) {
-    return boost::json::serialize(described::write(rehearsal, described::Empty::keep));
+    auto out = described::write(rehearsal, described::Empty::keep);
+    for (const auto& text : unknown_overruns(rehearsal)) {
+        out.at("unknowns").as_array().emplace_back(text);
+    }
+    return boost::json::serialize(out);
 }
 
 std::string to_json(const Failover& failover) {

@@ -30,6 +30,8 @@ namespace {
 
 using OverrunKind = Overrun::Kind;
 
+constexpr std::string_view deadline_retried_code = "deadline-retried";
+
 void add_node_times(std::int64_t node_seconds, Rehearsal& result) {
     std::int64_t earlier = 0;
     for (auto& step : result.steps) {
@@ -125,6 +127,15 @@ void describe_overrun(const cluster::DrainDeadline& deadline, const Rehearsal& r
                            deadline.effect);
 }
 
+std::string overrun_text(const Overrun& overrun) {
+    std::vector<std::string> names;
+    names.reserve(overrun.nodes.size());
+    for (const auto& [node, time] : overrun.nodes) {
+        names.push_back(node);
+    }
+    return fmt::format("{}: {} Fix: {}", cluster::first_names(names, 3), overrun.text, overrun.fix);
+}
+
 void add_overrun_warning(std::string_view code, const Overrun& overrun, Rehearsal& result) {
     Warning warning{.code = std::string{code}, .subjects = {}, .text = overrun_text(overrun)};
     for (const auto& [node, time] : overrun.nodes) {
@@ -176,11 +187,10 @@ void check_deadline(const cluster::DrainDeadline& deadline, const cluster::MoveL
         describe_overrun(deadline, result, overrun);
         if (kind == OverrunKind::blocks) {
             add_deadline_blockers(overrun, result);
-        } else if (overrun_verdict(kind) == Verdict::unknown) {
-            result.unknowns.push_back(overrun_text(overrun));
-        } else {
-            add_overrun_warning(kind == OverrunKind::retried ? "deadline-retried" : deadline_cause,
-                                overrun, result);
+        } else if (overrun_verdict(kind) == Verdict::completes) {
+            add_overrun_warning(
+                kind == OverrunKind::retried ? deadline_retried_code : deadline_cause, overrun,
+                result);
         }
         result.overruns.push_back(std::move(overrun));
     }
@@ -257,18 +267,19 @@ void add_time_limits(const Procedure& procedure, const Choices& choices,
     }
 }
 
-std::string overrun_text(const Overrun& overrun) {
-    std::vector<std::string> names;
-    names.reserve(overrun.nodes.size());
-    for (const auto& [node, time] : overrun.nodes) {
-        names.push_back(node);
+std::vector<std::string> unknown_overruns(const Rehearsal& rehearsal) {
+    std::vector<std::string> out;
+    for (const auto& overrun : rehearsal.overruns) {
+        if (overrun_verdict(overrun.kind) == Verdict::unknown) {
+            out.push_back(overrun_text(overrun));
+        }
     }
-    return fmt::format("{}: {} Fix: {}", cluster::first_names(names, 3), overrun.text, overrun.fix);
+    return out;
 }
 
-bool is_overrun(const Rehearsal& rehearsal, std::string_view text) {
-    return std::ranges::any_of(rehearsal.overruns,
-                               [text](const Overrun& each) { return overrun_text(each) == text; });
+bool is_overrun(const Warning& warning) {
+    return warning.code == deadline_cause || warning.code == deadline_retried_code ||
+           warning.code == window_cause;
 }
 
 }  // namespace scout::rehearsal

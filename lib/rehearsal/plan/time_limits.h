@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/policy/migration_numbers.h"
 #include "rehearsal/procedure.h"
@@ -21,10 +22,10 @@ inline constexpr std::string_view window_cause = "window";
 void add_time_limits(const Procedure& procedure, const Choices& choices,
                      const cluster::MoveLimits& limits, Rehearsal& result);
 
-/// The overrun as it stands among the rehearsal's unknowns or warnings.
-[[nodiscard]] std::string overrun_text(const Overrun& overrun);
+/// One sentence for each overrun that makes the verdict unknown.
+[[nodiscard]] std::vector<std::string> unknown_overruns(const Rehearsal& rehearsal);
 
-/// Whether a sentence of the rehearsal's unknowns or warnings is one of its overruns.
-[[nodiscard]] bool is_overrun(const Rehearsal& rehearsal, std::string_view text);
+/// Whether the warning repeats one of Rehearsal::overruns.
+[[nodiscard]] bool is_overrun(const Warning& warning);
 
 }  // namespace scout::rehearsal
