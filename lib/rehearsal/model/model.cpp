@@ -348,7 +348,7 @@ void Model::add_targets() {
         if (const auto pod = vm->target_pod) {
             workloads_[*pod].is_routine = vm->is_routine;
             // Without a node, the pod would take capacity in addition to its VM.
-            if (vm->is_routine && vm->moving_to == no_node) {
+            if (vm->moving_to == no_node && (vm->is_routine || arrival_ == Arrival::restart)) {
                 workloads_[*pod].role = Role::vanishes;
             }
         }
