@@ -85,14 +85,15 @@ json::value page_drain(const rehearsal::Rehearsal& drain) {
     for (std::size_t i = 0; i < drain.warnings.size(); ++i) {
         out.at("warnings").at(i).as_object()["isNote"] = drain.warnings[i].is_note();
     }
-    out.as_object()["causes"] = json::object{
-        {"blockers", page_causes(drain.blockers,
-                                 [&drain](std::string_view cause) {
-                                     return rehearsal::general_fix(cause, drain.evicts_vms);
-                                 })},
-        {"shutdowns", page_causes(drain.shutdowns, [](std::string_view cause) {
-             return rehearsal::cause_of(cause).fix;
-         })}};
+    out.as_object()["causes"] =
+        json::object{{"blockers", page_causes(drain.blockers,
+                                              [&drain](std::string_view cause) {
+                                                  return rehearsal::general_fix(
+                                                      cause, drain.follows_strategies());
+                                              })},
+                     {"shutdowns", page_causes(drain.shutdowns, [](std::string_view cause) {
+                          return rehearsal::cause_of(cause).fix;
+                      })}};
     return out;
 }
 

@@ -251,7 +251,9 @@ std::string drain_table(const rehearsal::DrainPlan& plan, int code, bool has_fai
     constexpr std::size_t least_vm_lines = 8;
     const auto used = std::min(screen_lines(head + tail, style) + least_vm_lines, screen_height);
     const auto causes = fit_entries(
-        with_not_converging(drain_entries(blockers, plan.rehearsal.shutdowns), plan.rehearsal),
+        with_not_converging(
+            drain_entries(blockers, plan.rehearsal.shutdowns, plan.rehearsal.follows_strategies()),
+            plan.rehearsal),
         screen_height - used, style);
     return with_vm_rows(head + causes.text, plan, tail, style);
 }

@@ -373,6 +373,9 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
 
 std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
                           const TableStyle& style) {
+    if (answer.moves_disks) {
+        return prose("This assumes that 'scoutctl drain --move-disks' empties the nodes.", style);
+    }
     if (answer.is_own_drain) {
         return prose(
             "This assumes that 'scoutctl drain --stop-unmovable' empties the nodes. Add --platform "
@@ -403,7 +406,7 @@ std::string rehearsal_summary(const rehearsal::Rehearsal& answer, const TableSty
 std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle& style) {
     auto entries = overrun_entries(answer);
     for (auto& entry : with_not_converging(
-             drain_entries(lasting_blockers(answer), answer.shutdowns, answer.evicts_vms),
+             drain_entries(lasting_blockers(answer), answer.shutdowns, answer.follows_strategies()),
              answer)) {
         entries.push_back(std::move(entry));
     }

@@ -76,7 +76,7 @@ remedy::Advice finding_advice(Code code, const Finding& finding, bool evicts_vms
 
 void summarize(Finding& finding, Code code, const Evaluation& input) {
     finding.text = common_text(code, finding);
-    remedy::set_advice(finding, finding_advice(code, finding, input.drain().evicts_vms));
+    remedy::set_advice(finding, finding_advice(code, finding, input.drain().follows_strategies()));
 }
 
 bool Findings::is_selected(const Problem& problem) const {

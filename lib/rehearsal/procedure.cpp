@@ -195,8 +195,9 @@ Result<Procedure> procedure_of(const cluster::Objects& objects, const Choices& c
     }
     // Only `scoutctl drain` moves disks and stops what it cannot move. It does not follow the
     // platform's procedure.
-    const bool is_own_drain = choices.stop_unmovable && !is_chosen && !choices.surge;
-    if (is_own_drain || (is_upgrade && choices.disks.move)) {
+    const bool is_own_drain =
+        (choices.stop_unmovable || choices.disks.move) && !is_chosen && !choices.surge;
+    if (is_own_drain && (is_upgrade || choices.stop_unmovable)) {
         platform = Procedure{}.platform;
     }
     is_upgrade = is_upgrade || is_chosen;

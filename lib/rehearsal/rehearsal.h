@@ -230,6 +230,9 @@ struct Rehearsal {
     std::optional<Window> window = std::nullopt;
     /// Not in JSON. Each is also a blocker or a warning, or to_json() adds it to the unknowns.
     std::vector<Overrun> overruns = {};
+
+    /// Whether a VM's eviction strategy decides what happens to it.
+    [[nodiscard]] bool follows_strategies() const { return evicts_vms && !is_own_drain; }
 };
 BOOST_DESCRIBE_STRUCT(Rehearsal, (),
                       (schema, verdict, seconds, steps, blockers, shutdowns, warnings, unknowns,

@@ -116,6 +116,21 @@ class DiskPlanTest(AnswerTest):
         for words in ("drain n1 --dry-run", "drain-plan n1", "drain-plan n1 n2"):
             self.assertIn("40.0 GiB", self.scoutctl(*words.split(), "--move-disks", *self.source()).stdout)
 
+    def test_no_eviction_strategy_frees_a_vm_that_drain_cannot_move(self):
+        vmis = [self.cluster.vm(name, "n1") for name in ("gpu-1", "gpu-2")]
+        for vmi in vmis:
+            set_condition(vmi, "LiveMigratable", False, 60, reason="HostDeviceNotLiveMigratable", message="PCI")
+        for strategy in ("LiveMigrate", "LiveMigrateIfPossible", "None", "External"):
+            for vmi in vmis:
+                vmi["spec"]["evictionStrategy"] = strategy
+            for nodes in ("n1", "n1 n2", "--all"):
+                with self.subTest(strategy=strategy, nodes=nodes):
+                    words = f"{nodes} --move-disks"
+                    self.drain(words, 1)
+                    self.assertEqual([each["cause"] for each in self.rehearse(words, 1)["blockers"]], ["host-device"] * 2)
+                    text = self.scoutctl("drain-plan", *words.split(), *self.source()).stdout
+                    self.assertNotIn("LiveMigrateIfPossible", text)
+
     def test_the_disks_lengthen_the_migration_and_its_timeout(self):
         # The memory alone would allow 750 s.
         self.cluster.kubevirt["spec"]["configuration"]["migrations"] = {"bandwidthPerMigration": "10Mi"}

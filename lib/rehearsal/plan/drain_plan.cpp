@@ -356,7 +356,8 @@ Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view n
     const Model model(objects, Arrival::migration, std::nullopt, map,
                       {.platform = &cluster::recognise_platform(objects),
                        .ignored_budgets = choices.ignored_budgets,
-                       .disks = choices.disks});
+                       .disks = choices.disks,
+                       .is_own_drain = choices.disks.move});
     PlanWriter(model, model.node_index(plan.node), map, plan).write(missing);
     add_fixes(model, map, commands, plan.rehearsal.blockers, &plan.rehearsal.shutdowns);
     add_forecasts(model, {.outbound = plan.at_once, .in_cluster = plan.at_once}, commands,

@@ -51,7 +51,7 @@ public:
         out_.evicts_vms = !model_.procedure().stops_vms();
         out_.moves_disks = model_.procedure().disks.move;
         out_.is_own_drain = model_.procedure().is_own_drain;
-        out_.is_upgrade = model_.procedure().is_upgrade && !out_.moves_disks && !out_.is_own_drain;
+        out_.is_upgrade = model_.procedure().is_upgrade && !out_.is_own_drain;
     }
 
     void drain(const std::vector<std::size_t>& nodes) {
