@@ -69,22 +69,18 @@ Problem hold_problem(const rehearsal::Blocker& blocker, const std::string& objec
             .advice = remedy::advice_of(blocker)};
 }
 
-void find_drain_blockers(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
-    for (const auto& blocker : input.drain().blockers) {
+void find_drain_blockers(const rehearsal::Rehearsal& drain, Findings& out) {
+    for (const auto& blocker : drain.blockers) {
         if (blocker.cause == rehearsal::deadline_cause) {
             continue;  // See find_overruns().
         }
         const auto subject = subject_of(blocker);
-        if (passing.contains(subject)) {
-            out.add(passing.problem(blocker.reasons), subject);
-            continue;
-        }
         if (blocker.object) {
             out.add(hold_problem(blocker, subject, out.roots()), subject);
             continue;
         }
         const auto effect = fmt::format("a rolling drain would hang on {} (step {} of {})",
-                                        blocker.node, blocker.step + 1, input.drain().steps.size());
+                                        blocker.node, blocker.step + 1, drain.steps.size());
         auto problem = blocker_problem(Code::drain_blocked, blocker, effect, out.roots());
         const auto node = out.roots().of_node(blocker.node);
         if (const auto* held = out.roots().problem_of(node);
@@ -106,12 +102,8 @@ std::string_view shutdown_effect(const rehearsal::Shutdown& shutdown) {
                               : "a drain would shut it down";
 }
 
-void find_drain_shutdowns(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
-    for (const auto& shutdown : input.drain().shutdowns) {
-        if (passing.contains("vmi/" + shutdown.vmi)) {
-            out.add_vm(passing.problem(shutdown.evidence), shutdown.vmi);
-            continue;
-        }
+void find_drain_shutdowns(const rehearsal::Rehearsal& drain, Findings& out) {
+    for (const auto& shutdown : drain.shutdowns) {
         auto problem =
             with_cause(shutdown.forced ? Code::platform_stops_vm : Code::drain_shuts_down,
                        shutdown.cause, "VM", shutdown_effect(shutdown));
@@ -140,9 +132,9 @@ Code overrun_code(rehearsal::Overrun::Kind kind) {
     return Code::drain_may_block;
 }
 
-void find_overruns(const Evaluation& input, Findings& out) {
+void find_overruns(const rehearsal::Rehearsal& drain, Findings& out) {
     using Kind = rehearsal::Overrun::Kind;
-    for (const auto& overrun : input.drain().overruns) {
+    for (const auto& overrun : drain.overruns) {
         const bool is_window = overrun.kind == Kind::window;
         const bool is_expected = overrun.kind == Kind::blocks || overrun.kind == Kind::retried;
         const auto* summary = is_expected ? "a drain that exceeds the deadline"
@@ -177,9 +169,9 @@ Problem no_target_problem(const cluster::VmReach& vm) {
     return problem;
 }
 
-void find_limited_reach(const Evaluation& input, Findings& out) {
+void find_limited_reach(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     for (const auto& vm : input.reach().vms) {
-        if (is_known_to_stay(out, vm.vmi)) {
+        if (is_known_to_stay(out, vm.vmi) || passing.contains("vmi/" + vm.vmi)) {
             continue;
         }
         Problem problem;
@@ -291,12 +283,12 @@ Problem drain_risk(const rehearsal::Warning& warning) {
     return problem;
 }
 
-void find_drain_risks(const Evaluation& input, Findings& out) {
+void find_drain_risks(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     std::set<std::string_view> vms;
     for (const auto& vm : input.reach().vms) {
         vms.insert(vm.vmi);
     }
-    for (const auto& warning : input.drain().warnings) {
+    for (const auto& warning : passing.lasting_drain().warnings) {
         if (warning.code == cluster::node_condition_code || rehearsal::is_overrun(warning)) {
             continue;  // The node has a finding of its own.
         }
@@ -321,9 +313,9 @@ void find_drain_risks(const Evaluation& input, Findings& out) {
     }
 }
 
-void find_lost_failover(const Evaluation& input, Findings& out) {
+void find_lost_failover(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     for (const auto& blocker : input.failover().blockers) {
-        if (!out.has(Code::drain_blocked, blocker.vmi) &&
+        if (!passing.contains(subject_of(blocker)) && !out.has(Code::drain_blocked, blocker.vmi) &&
             !out.has(Code::platform_stops_vm, blocker.vmi) &&
             !out.has(Code::vm_cannot_migrate, blocker.vmi)) {
             const auto effect = fmt::format("it could not restart if {} failed", blocker.node);
@@ -385,12 +377,13 @@ void find_drain_unknowns(const Evaluation& input, Findings& out) {
 
 void find_drain_problems(const Evaluation& input, Findings& out) {
     const PassingBlockers passing(input);
-    find_drain_blockers(input, passing, out);
-    find_drain_shutdowns(input, passing, out);
-    find_overruns(input, out);
-    find_limited_reach(input, out);
-    find_drain_risks(input, out);
-    find_lost_failover(input, out);
+    passing.report(out);
+    find_drain_blockers(passing.lasting_drain(), out);
+    find_drain_shutdowns(passing.lasting_drain(), out);
+    find_overruns(passing.lasting_drain(), out);
+    find_limited_reach(input, passing, out);
+    find_drain_risks(input, passing, out);
+    find_lost_failover(input, passing, out);
 }
 
 }  // namespace scout::check

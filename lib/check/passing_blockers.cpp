@@ -2,7 +2,8 @@
 #include "check/passing_blockers.h"
 
 #include <algorithm>
-#include <set>
+#include <array>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,13 +14,14 @@
 #include "assess/assessment.h"
 #include "assess/codes.h"
 #include "check/evaluation.h"
+#include "check/findings.h"
 #include "cluster/model/name_list.h"
 #include "cluster/model/objects.h"
 #include "kube/kubevirt/component_pod.h"
 #include "kube/objects/node.h"
 #include "migration/labels/labels.h"
-#include "rehearsal/causes.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/shutdown_harm.h"
 
 namespace scout::check {
 namespace {
@@ -34,30 +36,36 @@ std::vector<std::string> restarting_nodes(const Evaluation& input) {
     return out;
 }
 
-/// Leaves out the VMs whose own specification is the cause, since no node changes that.
-std::set<std::string> held_subjects(const rehearsal::Rehearsal& drain) {
-    std::set<std::string> out;
+/// The evidence for each subject that blocks the drain, or that the drain would harm.
+auto held_subjects(const rehearsal::Rehearsal& drain) {
+    std::map<std::string, std::vector<std::string>> out;
     for (const auto& blocker : drain.blockers) {
-        if (!rehearsal::cause_of(blocker.cause).is_own) {
-            out.insert(subject_of(blocker));
-        }
+        out.emplace(subject_of(blocker), blocker.reasons);
     }
     for (const auto& shutdown : drain.shutdowns) {
-        if (shutdown.forced && !rehearsal::cause_of(shutdown.cause).is_own) {
-            out.insert("vmi/" + shutdown.vmi);
+        if (shutdown.forced || rehearsal::harms_disk(shutdown)) {
+            out.emplace("vmi/" + shutdown.vmi, shutdown.evidence);
         }
     }
     return out;
 }
 
+constexpr auto restart_taints = std::to_array<std::string_view>(
+    {"node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready",
+     "node.kubernetes.io/network-unavailable", "node.cilium.io/agent-not-ready"});
+
 void finish_restart(kube::Node& node) {
     std::erase_if(node.taints, [](const kube::Taint& taint) {
-        return taint.key == "node.kubernetes.io/unreachable" ||
-               taint.key == "node.kubernetes.io/not-ready";
+        return std::ranges::any_of(restart_taints,
+                                   [&taint](std::string_view key) { return taint.key == key; });
     });
+    std::erase_if(node.conditions,
+                  [](const auto& condition) { return condition.type == "NetworkUnavailable"; });
     for (auto& condition : node.conditions) {
         if (condition.type == "Ready") {
             condition.status = SharedText{std::string_view{"True"}};
+        } else if (condition.status == "Unknown" && condition.type.view().ends_with("Pressure")) {
+            condition.status = SharedText{std::string_view{"False"}};
         }
     }
     if (node.labels.contains(migration::label::schedulable)) {
@@ -87,37 +95,39 @@ std::string subject_of(const rehearsal::Blocker& blocker) {
     return blocker.object.value_or(blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
 }
 
-PassingBlockers::PassingBlockers(const Evaluation& input) : nodes_(restarting_nodes(input)) {
+PassingBlockers::PassingBlockers(const Evaluation& input)
+    : nodes_(restarting_nodes(input)), present_(&input.drain()) {
     if (nodes_.empty()) {
         return;
     }
-    auto held = held_subjects(input.drain());
-    if (held.empty()) {
-        return;
-    }
-    const auto objects = after_restarts(input.dump.objects, nodes_);
-    const auto later =
-        rehearsal::rehearse(objects, {.choices = input.choices, .propose_order = false}, input.map);
+    const rehearsal::Options options{.choices = input.choices,
+                                     .propose_order = false,
+                                     .missing = input.missing,
+                                     .commands = input.commands};
+    auto later =
+        rehearsal::rehearse(after_restarts(input.dump.objects, nodes_), options, input.map);
     if (!later) {
         return;
     }
-    for (const auto& blocker : later->blockers) {
-        held.erase(subject_of(blocker));
+    evidence_ = held_subjects(*present_);
+    for (const auto& [subject, evidence] : held_subjects(*later)) {
+        evidence_.erase(subject);
     }
-    for (const auto& shutdown : later->shutdowns) {
-        held.erase("vmi/" + shutdown.vmi);
-    }
-    subjects_ = std::move(held);
+    later_ = std::move(*later);
 }
 
-assess::Problem PassingBlockers::problem(std::vector<std::string> evidence) const {
-    return {.code = assess::Code::not_checked,
-            .cause = "node-restarting",
-            .summary = "a drain that waits for a restarting node",
-            .text = fmt::format("It blocks a drain until the restart of {} is over.",
-                                cluster::first_names(nodes_, 3)),
-            .remedy = {.text = "check again when the restart is over"},
-            .evidence = std::move(evidence)};
+void PassingBlockers::report(Findings& out) const {
+    for (const auto& [subject, evidence] : evidence_) {
+        out.add({.code = assess::Code::not_checked,
+                 .cause = "node-restarting",
+                 .summary = "a drain that waits for a restarting node",
+                 .text = fmt::format("It blocks a drain until {} {} ready again.",
+                                     cluster::first_names(nodes_, 3),
+                                     nodes_.size() == 1 ? "is" : "are"),
+                 .remedy = {.text = "check again in a few minutes"},
+                 .evidence = evidence},
+                subject);
+    }
 }
 
 }  // namespace scout::check

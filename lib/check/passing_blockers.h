@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <set>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "assess/assessment.h"
 #include "check/evaluation.h"
+#include "check/findings.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::check {
@@ -14,21 +15,27 @@ namespace scout::check {
 /// "vmi/NAMESPACE/NAME", "pod/NAMESPACE/NAME", or the object that holds up the upgrade.
 [[nodiscard]] std::string subject_of(const rehearsal::Blocker& blocker);
 
-/// What blocks the drain only because nodes are restarting. It rehearses the drain a second time,
-/// with those nodes ready.
+/// Separates what blocks the drain only because nodes are restarting from what lasts. While a node
+/// restarts, it rehearses the drain a second time, with that node ready.
 class PassingBlockers {
 public:
     explicit PassingBlockers(const Evaluation& input);
 
-    [[nodiscard]] bool contains(const std::string& subject) const {
-        return subjects_.contains(subject);
+    /// The drain once the restarting nodes are back.
+    [[nodiscard]] const rehearsal::Rehearsal& lasting_drain() const {
+        return later_ ? *later_ : *present_;
     }
-    /// A node may not return, so the answer for each subject is unknown.
-    [[nodiscard]] assess::Problem problem(std::vector<std::string> evidence) const;
+    [[nodiscard]] bool contains(const std::string& subject) const {
+        return evidence_.contains(subject);
+    }
+    /// A node may not return, so each subject is reported as unknown.
+    void report(Findings& out) const;
 
 private:
     std::vector<std::string> nodes_;
-    std::set<std::string> subjects_;
+    const rehearsal::Rehearsal* present_;
+    std::optional<rehearsal::Rehearsal> later_;
+    std::map<std::string, std::vector<std::string>> evidence_;  ///< by subject
 };
 
 }  // namespace scout::check
