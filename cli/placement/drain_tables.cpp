@@ -373,14 +373,16 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
 
 std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
                           const TableStyle& style) {
-    if (answer.moves_disks) {
-        return prose("This assumes that 'scoutctl drain --move-disks' empties the nodes.", style);
-    }
     if (answer.is_own_drain) {
-        return prose(
-            "This assumes that 'scoutctl drain --stop-unmovable' empties the nodes. Add --platform "
-            "if a platform drains them.",
-            style);
+        std::string text =
+            "This assumes that 'scoutctl drain' empties the nodes, with the same options.";
+        if (!lasting_blockers(answer).empty()) {
+            text += " It may find better targets or a better order: run it with --dry-run.";
+        }
+        if (!answer.moves_disks) {
+            text += " Add --platform if a platform drains them.";
+        }
+        return prose(text, style);
     }
     const auto* platform = cluster::find_platform(answer.platform);
     const bool is_plain = answer.platform == "kubernetes" && answer.surge == 0;
