@@ -288,7 +288,7 @@ void find_drain_risks(const Evaluation& input, const PassingBlockers& passing, F
     for (const auto& vm : input.reach().vms) {
         vms.insert(vm.vmi);
     }
-    for (const auto& warning : passing.lasting_drain().warnings) {
+    for (const auto& warning : input.lasting_drain().warnings) {
         if (warning.code == cluster::node_condition_code || rehearsal::is_overrun(warning)) {
             continue;  // The node has a finding of its own.
         }
@@ -306,7 +306,8 @@ void find_drain_risks(const Evaluation& input, const PassingBlockers& passing, F
             problem.root = out.roots().lost_node_of(name);
             if (problem.code == Code::drain_deletes_pod || !vms.contains(name)) {
                 out.add(problem, "pod/" + name);
-            } else if (!is_known_to_stay(out, name) && !out.has(Code::migration_may_fail, name)) {
+            } else if (!is_known_to_stay(out, name) && !passing.contains("vmi/" + name) &&
+                       !out.has(Code::migration_may_fail, name)) {
                 out.add_vm(problem, name);
             }
         }
@@ -345,7 +346,7 @@ bool all_keep_failing(const std::vector<std::string>& names, const Findings& fin
 }  // namespace
 
 void find_drain_unknowns(const Evaluation& input, Findings& out) {
-    // Both rehearsals return the items of input.missing unchanged.
+    // The rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
     const auto add = [&out, &seen](const auto& answer) {
         for (const auto& text : answer.unknowns) {
@@ -372,15 +373,16 @@ void find_drain_unknowns(const Evaluation& input, Findings& out) {
         }
     };
     add(input.drain());
+    add(input.lasting_drain());
     add(input.failover());
 }
 
 void find_drain_problems(const Evaluation& input, Findings& out) {
     const PassingBlockers passing(input);
     passing.report(out);
-    find_drain_blockers(passing.lasting_drain(), out);
-    find_drain_shutdowns(passing.lasting_drain(), out);
-    find_overruns(passing.lasting_drain(), out);
+    find_drain_blockers(input.lasting_drain(), out);
+    find_drain_shutdowns(input.lasting_drain(), out);
+    find_overruns(input.lasting_drain(), out);
     find_limited_reach(input, passing, out);
     find_drain_risks(input, passing, out);
     find_lost_failover(input, passing, out);

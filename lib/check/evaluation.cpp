@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "check/after_restarts.h"
 #include "cluster/levels/label_check.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/gaps.h"
@@ -108,6 +109,7 @@ void Evaluation::rehearse_first() {
     }
     std::ignore = failover();
     std::ignore = drain();
+    std::ignore = lasting_drain();
 }
 
 const assess::Assessment& Evaluation::assessment() const {
@@ -173,6 +175,28 @@ const rehearsal::Rehearsal& Evaluation::drain() const {
         rehearsal::Options options{.choices = choices, .missing = missing, .commands = commands};
         options.propose_order = use == Use::page;
         return or_unknown(rehearsal::rehearse(dump.objects, options, map));
+    });
+}
+
+std::vector<std::string> Evaluation::restarting_nodes() const {
+    std::vector<std::string> out;
+    for (const auto& subject : assessment().subjects) {
+        if (subject.kind == assess::Kind::node && is_restarting(subject)) {
+            out.emplace_back(subject.name());
+        }
+    }
+    return out;
+}
+
+const rehearsal::Rehearsal& Evaluation::lasting_drain() const {
+    const auto nodes = restarting_nodes();
+    if (nodes.empty()) {
+        return drain();
+    }
+    return computed_once(lasting_drain_, [this, &nodes] {
+        const rehearsal::Options options{
+            .choices = choices, .propose_order = false, .missing = missing, .commands = commands};
+        return or_unknown(rehearsal::rehearse(after_restarts(dump.objects, nodes), options, map));
     });
 }
 

@@ -81,6 +81,9 @@ public:
     [[nodiscard]] const std::vector<migration::NodeFindings>& labels() const;
     /// The drain of all nodes.
     [[nodiscard]] const rehearsal::Rehearsal& drain() const;
+    [[nodiscard]] std::vector<std::string> restarting_nodes() const;
+    /// The drain of all nodes once the restarting ones are back.
+    [[nodiscard]] const rehearsal::Rehearsal& lasting_drain() const;
     /// The loss of each node.
     [[nodiscard]] const rehearsal::Failover& failover() const;
     [[nodiscard]] const cluster::Adviser& adviser() const;
@@ -99,6 +102,7 @@ private:
     mutable std::optional<fleet::ProtectionListing> protection_;
     mutable std::optional<std::vector<migration::NodeFindings>> labels_;
     mutable std::optional<rehearsal::Rehearsal> drain_;
+    mutable std::optional<rehearsal::Rehearsal> lasting_drain_;
     mutable std::optional<rehearsal::Failover> failover_;
     mutable std::optional<cluster::Adviser> adviser_;
 };

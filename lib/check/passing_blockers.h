@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,16 +14,11 @@ namespace scout::check {
 /// "vmi/NAMESPACE/NAME", "pod/NAMESPACE/NAME", or the object that holds up the upgrade.
 [[nodiscard]] std::string subject_of(const rehearsal::Blocker& blocker);
 
-/// Separates what blocks the drain only because nodes are restarting from what lasts. While a node
-/// restarts, it rehearses the drain a second time, with that node ready.
+/// What blocks the drain only because nodes are restarting.
 class PassingBlockers {
 public:
     explicit PassingBlockers(const Evaluation& input);
 
-    /// The drain once the restarting nodes are back.
-    [[nodiscard]] const rehearsal::Rehearsal& lasting_drain() const {
-        return later_ ? *later_ : *present_;
-    }
     [[nodiscard]] bool contains(const std::string& subject) const {
         return evidence_.contains(subject);
     }
@@ -33,8 +27,6 @@ public:
 
 private:
     std::vector<std::string> nodes_;
-    const rehearsal::Rehearsal* present_;
-    std::optional<rehearsal::Rehearsal> later_;
     std::map<std::string, std::vector<std::string>> evidence_;  ///< by subject
 };
 

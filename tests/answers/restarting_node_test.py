@@ -64,6 +64,7 @@ class RestartingNodeTest(AnswerTest):
 
     def test_only_the_taints_of_a_restart_pass(self):
         taints = {"node.kubernetes.io/network-unavailable": 3, "node.cilium.io/agent-not-ready": 3, "dedicated": 1}
+        taints["node.cloudprovider.kubernetes.io/shutdown"] = 3
         for key, exit_code in taints.items():
             with self.subTest(key):
                 cluster = Tight(on_n1=0)
@@ -75,6 +76,28 @@ class RestartingNodeTest(AnswerTest):
                 self.assertEqual(bool(self.found(cluster, "drain-blocked", exit_code=exit_code)), exit_code == 1)
                 set_condition(node, "NetworkUnavailable", True, 700)
                 self.assertEqual(len(self.found(cluster, "drain-blocked", exit_code=1)["capacity"]), 6)
+
+    def test_devices_return_with_virt_handler(self):
+        cluster = Tight(on_n1=0)
+        cluster.cordon("n1", 800)
+        offered = cluster.get("Node", "n1")["status"]["allocatable"]
+        offered |= {name: "0" for name in offered if name.startswith("devices.kubevirt.io/")}
+        self.assertEqual(len(self.found(cluster, "drain-blocked", exit_code=1)["capacity"]), 6)
+        cluster.restart_handler()
+        self.assertEqual(len(self.found(cluster, "not-checked", exit_code=3)["node-restarting"]), 6)
+
+    def test_a_reboot_changes_no_time_in_the_header(self):
+        def times():
+            flags = ("--window=20m", "--node-time=5m", "--drain-deadline=1h")
+            header = self.scoutctl("check", *flags, "--from", self.dump(cluster.objects)).stdout.split("\n\n")[0]
+            return header.splitlines()[1:]
+
+        cluster = Tight(on_n1=0)
+        cluster.cordon("n1", 800)
+        before = times()
+        self.assertIn("2 of 3", " ".join(before))
+        cluster.lose("n1", 30)
+        self.assertEqual(times(), before)
 
     def test_a_target_pod_ends_with_its_source_node(self):
         for phase in PHASES:
