@@ -215,7 +215,7 @@ boost::json::value comparison_json(const check::Comparison& comparison) {
 std::string check_headline(const check::Evaluation& input, const check::Report& report,
                            bool is_filtered, const TableStyle& style) {
     return check_verdict(input, report, is_filtered, style) + blocker_summary(report, style) +
-           platform_line(input.drain(), false, style) +
+           platform_line(input.lasting_drain(), false, style) +
            time_limits_text(input.lasting_drain(), style);
 }
 

@@ -37,8 +37,11 @@ std::string subject_of(const rehearsal::Blocker& blocker) {
     return blocker.object.value_or(blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
 }
 
-PassingBlockers::PassingBlockers(const Evaluation& input)
-    : nodes_(input.restarting_nodes()), evidence_(held_subjects(input.drain())) {
+PassingBlockers::PassingBlockers(const Evaluation& input) : nodes_(input.restarting_nodes()) {
+    if (nodes_.empty()) {
+        return;
+    }
+    evidence_ = held_subjects(input.drain());
     for (const auto& [subject, evidence] : held_subjects(input.lasting_drain())) {
         evidence_.erase(subject);
     }
