@@ -377,7 +377,7 @@ std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
         std::string text =
             "This assumes that 'scoutctl drain' empties the nodes, with the same options.";
         if (!lasting_blockers(answer).empty()) {
-            text += " It may find better targets or a better order: run it with --dry-run.";
+            text += " If capacity is short, it may find a better plan: run it with --dry-run.";
         }
         if (!answer.moves_disks) {
             text += " Add --platform if a platform drains them.";

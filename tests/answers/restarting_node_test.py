@@ -99,6 +99,27 @@ class RestartingNodeTest(AnswerTest):
         cluster.lose("n1", 30)
         self.assertEqual(times(), before)
 
+    def test_a_reboot_adds_no_hint_about_blockers(self):
+        def header(flag):
+            return self.scoutctl("check", flag, "--from", self.dump(cluster.objects)).stdout.split("\n\n")[0].splitlines()[1:]
+
+        cluster = Tight(on_n1=0)
+        cluster.cordon("n1", 800)
+        flags = ("--platform=talos", "--move-disks")
+        before = [header(flag) for flag in flags]
+        self.assertTrue(all(before))
+        cluster.lose("n1", 30)
+        self.assertEqual([header(flag) for flag in flags], before)
+
+    def test_a_migration_takes_capacity_on_both_nodes(self):
+        for phase in PHASES:
+            with self.subTest(phase):
+                cluster = Tight()
+                cluster.migrate(phase)
+                answer = self.answer("drain-plan", "--fail", "any", "--from", self.dump(cluster.objects))
+                blockers = [(each["node"], each["cause"]) for each in answer["blockers"]]
+                self.assertEqual(blockers, [("n3", "capacity")] if phase in PHASES[2:] else [])
+
     def test_a_target_pod_ends_with_its_source_node(self):
         for phase in PHASES:
             with self.subTest(phase):
