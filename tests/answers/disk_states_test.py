@@ -131,6 +131,17 @@ class WrongClaimTest(DiskTest):
         move = Move(OLD, NEW, NEW).restarted_after(OLD, "began", "failed")
         self.expect(move, "wrong-disk", "disk-half-copied", OLD, certain=False)
 
+    def test_a_vm_must_restart_from_its_good_claim_to_survive_its_node(self):
+        for name, (move, causes) in {
+            "staged": (Move(NEW, OLD, OLD), ["wrong-claim"]),
+            "copying": (Move(NEW, NEW, OLD).accepted(), ["wrong-claim"]),
+            "split": (Move(OLD, OLD, NEW), ["wrong-claim"]),
+            "finished": (Move(NEW, NEW, NEW).recorded(), []),
+        }.items():
+            with self.subTest(name):
+                self.assertEqual([each["cause"] for each in self.ask(move, "drain-plan --fail n1")["blockers"]], causes)
+                self.assertNotIn("wrong-claim", [each["cause"] for each in self.ask(move, "check")["findings"]])
+
     def test_harmless_restarts(self):
         shared = Move(NEW, NEW, NEW, "ReadWriteMany").recorded()
         for name, move in {

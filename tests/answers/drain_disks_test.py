@@ -116,6 +116,18 @@ class DiskPlanTest(AnswerTest):
         for words in ("drain n1 --dry-run", "drain-plan n1", "drain-plan n1 n2"):
             self.assertIn("40.0 GiB", self.scoutctl(*words.split(), "--move-disks", *self.source()).stdout)
 
+    def test_a_vm_does_not_survive_its_node_during_a_copy(self):
+        self.accept_copy(self.vm("db", "n1"), "n2")
+        self.cluster.vm("web", "n1")
+        answer = self.rehearse("--fail n1", 1)
+        self.assertEqual([(vm["vmi"], vm["cause"]) for vm in answer["blockers"]], [("prod/db", "wrong-claim")])
+        self.assertEqual([vm["vmi"] for vm in answer["steps"][0]["restarts"]], ["prod/web"])
+
+    def test_the_vm_of_an_open_move_stays_down_with_its_node(self):
+        self.open_move()
+        answer = self.rehearse("--fail n1")
+        self.assertEqual((answer["blockers"], answer["steps"][0]["stayDown"]), ([], ["prod/db"]))
+
     def test_no_eviction_strategy_frees_a_vm_that_drain_cannot_move(self):
         vmis = [self.cluster.vm(name, "n1") for name in ("gpu-1", "gpu-2")]
         for vmi in vmis:

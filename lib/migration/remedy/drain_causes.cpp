@@ -182,6 +182,12 @@ constexpr auto drain_rows = std::to_array<Cause>({
      .fix = "keep the VM off the nodes where it fails with a node affinity, or give it a CPU model "
             "that all nodes support"},
 
+    // The VM cannot restart after the loss of its node.
+    {.key = "wrong-claim",
+     .summary = "a claim that may lack the guest's data",
+     .fix = "let a running disk copy finish; otherwise follow the advice of 'scoutctl why'",
+     .is_own = true},
+
     // The platform's upgrade waits, or does not begin.
     {.key = "degraded-volume",
      .summary = "a Longhorn volume that is not healthy",

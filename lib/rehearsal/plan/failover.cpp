@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/guard/disk_state.h"
+#include "cluster/guard/disk_text.h"
 #include "migration/scheduler/packing.h"
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/model/pod_checks.h"
@@ -11,6 +13,11 @@
 
 namespace scout::rehearsal {
 namespace {
+
+bool restart_changes_claim(const cluster::DiskComparison& disks) {
+    return disks.state != cluster::DiskState::settled &&
+           disks.state != cluster::DiskState::wrong_start;
+}
 
 /// Simulates the loss of one node after the other, each from the present state.
 class NodeLosses {
@@ -130,8 +137,6 @@ private:
             blocker.step = out_.steps.size() - 1;
             return Verdict::blocks;
         }
-        loss.restarts.push_back(
-            {.vmi = vm.name, .target = model_.node_name(target.node), .automatic = vm.restarts});
         for (const auto& reason : vm.doubts) {
             unknowns_.add(vm.name, reason);
         }
@@ -140,6 +145,17 @@ private:
             unknowns_.add(vm.name, explain_node(state_, index, target.node));
             state_.move(index, target.node);
         }
+        if (const auto disks = model_.guard().disks_of(vm.name); restart_changes_claim(disks)) {
+            out_.blockers.push_back({.vmi = vm.name,
+                                     .node = loss.node,
+                                     .reasons = {cluster::disk_text(disks)},
+                                     .fix = {},
+                                     .step = out_.steps.size() - 1,
+                                     .cause = "wrong-claim"});
+            return Verdict::blocks;
+        }
+        loss.restarts.push_back(
+            {.vmi = vm.name, .target = model_.node_name(target.node), .automatic = vm.restarts});
         return target.fit == Fit::can && vm.doubts.empty() ? Verdict::completes : Verdict::unknown;
     }
 
