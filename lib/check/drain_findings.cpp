@@ -317,7 +317,7 @@ void find_drain_risks(const Evaluation& input, const PassingBlockers& passing, F
 void find_lost_failover(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     for (const auto& blocker : input.failover().blockers) {
         if (blocker.cause == "wrong-claim") {
-            continue;  // See assess_disk_change().
+            continue;  // A healthy copy is no finding, and other states have their own.
         }
         if (!passing.contains(subject_of(blocker)) && !out.has(Code::drain_blocked, blocker.vmi) &&
             !out.has(Code::platform_stops_vm, blocker.vmi) &&

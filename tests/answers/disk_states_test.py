@@ -137,6 +137,10 @@ class WrongClaimTest(DiskTest):
             "copying": (Move(NEW, NEW, OLD).accepted(), ["wrong-claim"]),
             "split": (Move(OLD, OLD, NEW), ["wrong-claim"]),
             "finished": (Move(NEW, NEW, NEW).recorded(), []),
+            "just finished": (Move(NEW, NEW, NEW).accepted(), []),
+            "going back": (Move(OLD, NEW, OLD).accepted(), []),
+            "cancelled": (Move(OLD, OLD, OLD).accepted(), []),
+            "repaired split": (Move(NEW, OLD, NEW), []),
         }.items():
             with self.subTest(name):
                 self.assertEqual([each["cause"] for each in self.ask(move, "drain-plan --fail n1")["blockers"]], causes)

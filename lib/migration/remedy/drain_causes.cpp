@@ -182,7 +182,7 @@ constexpr auto drain_rows = std::to_array<Cause>({
      .fix = "keep the VM off the nodes where it fails with a node affinity, or give it a CPU model "
             "that all nodes support"},
 
-    // The VM cannot restart after the loss of its node.
+    // A restart after the loss of its node would harm the VM.
     {.key = "wrong-claim",
      .summary = "a claim that may lack the guest's data",
      .fix = "let a running disk copy finish; otherwise follow the advice of 'scoutctl why'",

@@ -15,8 +15,12 @@ namespace scout::rehearsal {
 namespace {
 
 bool restart_changes_claim(const cluster::DiskComparison& disks) {
-    return disks.state != cluster::DiskState::settled &&
-           disks.state != cluster::DiskState::wrong_start;
+    using cluster::DiskState;
+    if (disks.state == DiskState::settled || disks.state == DiskState::wrong_start) {
+        return false;
+    }
+    return !disks.changes.empty() || disks.state == DiskState::needs_recovery ||
+           disks.cause == cluster::DiskCause::reverted;
 }
 
 /// Simulates the loss of one node after the other, each from the present state.
@@ -132,9 +136,13 @@ private:
 
     Verdict report(std::size_t node, std::size_t index, const Candidate& target, NodeLoss& loss) {
         const auto& vm = workload(index);
+        const auto disks = model_.guard().disks_of(vm.name);
         if (target.fit == Fit::no) {
             auto& blocker = out_.blockers.emplace_back(explain_no_node(state_, index, node));
             blocker.step = out_.steps.size() - 1;
+            if (restart_changes_claim(disks)) {
+                blocker.reasons.push_back(cluster::disk_text(disks));
+            }
             return Verdict::blocks;
         }
         for (const auto& reason : vm.doubts) {
@@ -145,7 +153,7 @@ private:
             unknowns_.add(vm.name, explain_node(state_, index, target.node));
             state_.move(index, target.node);
         }
-        if (const auto disks = model_.guard().disks_of(vm.name); restart_changes_claim(disks)) {
+        if (restart_changes_claim(disks)) {
             out_.blockers.push_back({.vmi = vm.name,
                                      .node = loss.node,
                                      .reasons = {cluster::disk_text(disks)},
