@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/auth/cluster_token_owners.h"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
-#include <vector>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
 #include "base/async/task_scope.h"
+#include "tests/aggregator/reviewing_api.h"
 #include "tests/kube/signed_tokens.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/run_to_end.h"
@@ -31,54 +29,12 @@ constexpr const char* confirmed =
     R"({"status":{"authenticated":true,"audiences":["virt-scout"],)"
     R"("user":{"username":"system:serviceaccount:scout:virt-scout-agent"}}})";
 
-/// An API server that signs and reviews tokens, and holds its answers where a test wants that.
-class FakeApi final : public kube::Transport {
-public:
-    explicit FakeApi(asio::io_context& loop) : release(loop, SteadyTime::max()) {}
-
-    Task<Result<kube::HttpResponse>> send(kube::HttpRequest request,
-                                          std::chrono::milliseconds /*limit*/) override {
-        kube::HttpResponse response;
-        response.head.status = status;
-        if (request.target == "/openid/v1/jwks") {
-            response.body = keys;
-            co_return response;
-        }
-        reviews.push_back(request.body);
-        most = std::max(most, ++under_way);
-        if (held) {
-            co_await release.async_wait(as_result);
-        }
-        --under_way;
-        const auto state = co_await asio::this_coro::cancellation_state;
-        if (state.cancelled() != asio::cancellation_type::none) {
-            co_return fail(Errc::cancelled, "given up");
-        }
-        response.body = review;
-        if (away) {
-            co_return fail(Errc::unavailable, "connection refused");
-        }
-        co_return response;
-    }
-    Task<Result<std::unique_ptr<kube::HttpStream>>> open(
-        kube::HttpRequest /*request*/, std::chrono::milliseconds /*limit*/) override {
-        co_return fail(Errc::cancelled, "no watches here");
-    }
-
-    asio::steady_timer release;
-    std::string keys;
-    std::string review = confirmed;
-    unsigned status = 200;
-    bool held = false;
-    bool away = false;
-    std::vector<std::string> reviews;
-    std::size_t under_way = 0;
-    std::size_t most = 0;
-};
-
 class ClusterTokenOwnersTest : public testing::Test {
 protected:
-    ClusterTokenOwnersTest() { api.keys = test::key_set({signer.published()}); }
+    ClusterTokenOwnersTest() {
+        api.keys = test::key_set({signer.published()});
+        api.token_review = confirmed;
+    }
 
     json::object claims() const { return test::claims_of_pod("n1", clock.wall()); }
     std::string token(int number = 0) const {
@@ -104,7 +60,7 @@ protected:
 
     asio::io_context loop{1};
     test::FakeClock clock;
-    FakeApi api{loop};
+    test::ReviewingApi api{loop};
     kube::Client client{api, clock, {.rate = {.per_second = 1e6, .burst = 1e6}, .attempts = 1}};
     ClusterTokenOwners owners{loop.get_executor(), client, clock, {.space = "scout"}};
     TokenSigner signer{TokenSigner::Kind::p256, "key"};
@@ -123,9 +79,9 @@ TEST_F(ClusterTokenOwnersTest, AsksTheApiServerOnceForEachToken) {
     }
     ASSERT_TRUE(ask(other));
 
-    ASSERT_EQ(api.reviews.size(), 2U);
-    EXPECT_THAT(api.reviews[1], HasSubstr("\"token\":\"" + other + "\""));
-    EXPECT_THAT(api.reviews[1], HasSubstr("\"audiences\":[\"virt-scout\"]"));
+    ASSERT_EQ(api.specs.size(), 2U);
+    EXPECT_THAT(json::serialize(api.specs[1]), HasSubstr("\"token\":\"" + other + "\""));
+    EXPECT_THAT(json::serialize(api.specs[1]), HasSubstr("\"audiences\":[\"virt-scout\"]"));
 }
 
 TEST_F(ClusterTokenOwnersTest, TokensThatAreRefusedHereCostTheApiServerNothing) {
@@ -156,11 +112,11 @@ TEST_F(ClusterTokenOwnersTest, TokensThatAreRefusedHereCostTheApiServerNothing) 
     EXPECT_EQ(refusal("x").code, Errc::refused);
     const TokenSigner stranger{TokenSigner::Kind::p256, "key"};
     EXPECT_THAT(refusal(stranger.sign(claims())).message, HasSubstr("does not match key key"));
-    EXPECT_TRUE(api.reviews.empty());
+    EXPECT_TRUE(api.specs.empty());
 }
 
 TEST_F(ClusterTokenOwnersTest, WhatTheApiServerRefusesIsAskedAgainOnlyAfterAWhile) {
-    api.review = R"({"status":{"authenticated":false,"error":"pod is gone"}})";
+    api.token_review = R"({"status":{"authenticated":false,"error":"pod is gone"}})";
     const auto text = token();
 
     for (int i = 0; i < 3; ++i) {
@@ -168,9 +124,9 @@ TEST_F(ClusterTokenOwnersTest, WhatTheApiServerRefusesIsAskedAgainOnlyAfterAWhil
         EXPECT_EQ(error.code, Errc::refused);
         EXPECT_THAT(error.message, HasSubstr("rejected by the API server (\"pod is gone\")"));
     }
-    EXPECT_EQ(api.reviews.size(), 1U);
+    EXPECT_EQ(api.specs.size(), 1U);
     clock.advance(10s);
-    api.review = confirmed;
+    api.token_review = confirmed;
 
     EXPECT_TRUE(ask(text));
 }
@@ -181,7 +137,7 @@ TEST_F(ClusterTokenOwnersTest, TheApiServerMustAgreeOnAccountAndAudience) {
           R"("user":{"username":"system:serviceaccount:scout:other"}}})",
           R"({"status":{"authenticated":true,)"
           R"("user":{"username":"system:serviceaccount:scout:virt-scout-agent"}}})"}) {
-        api.review = review;
+        api.token_review = review;
         EXPECT_EQ(refusal(token()).code, Errc::refused);
         clock.advance(10s);
     }
@@ -203,8 +159,8 @@ TEST_F(ClusterTokenOwnersTest, WithoutTheApiServerOnlyConfirmedTokensCount) {
 
 TEST_F(ClusterTokenOwnersTest, ARightThatIsMissingIsNamed) {
     ASSERT_TRUE(ask(token(1)));
-    api.status = 403;
-    api.review = test::status_json(403, "Forbidden");
+    api.http_status = 403;
+    api.token_review = test::status_json(403, "Forbidden");
 
     const auto error = refusal(token(2));
 
