@@ -1,20 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """kubectl's names and flags in why, stuck, policy and preflight, and why's use of the aggregator's history."""
 
-import json
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from api_server import QUERY_API, ApiServer
 from harness import DATA, AnswerTest, load
 
 NIGHT = DATA.parents[1] / "data" / "night"
 TUNE = DATA.parents[1] / "data" / "tune"
-QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
-PLURALS = {"nodes": "Node", "pods": "Pod", "events": "Event", "namespaces": "Namespace", "kubevirts": "KubeVirt",
-           "virtualmachines": "VirtualMachine", "virtualmachineinstances": "VirtualMachineInstance",
-           "virtualmachineinstancemigrations": "VirtualMachineInstanceMigration",
-           "migrationpolicies": "MigrationPolicy"}
 
 
 class DumpTest(AnswerTest):
@@ -62,42 +55,16 @@ class DumpTest(AnswerTest):
 class ClusterTest(AnswerTest):
     def serve(self, objects, queries=None):
         """Starts an API server and returns the flags for it. `queries` maps paths of the query API to responses."""
-        self.requests = requests = []
-
-        def respond(path):
-            if path.startswith(QUERY_API):
-                known = {} if queries is None else {"": {"kind": "APIResourceList"}} | queries
-                return known.get(path.removeprefix(QUERY_API))
-            kind = PLURALS.get(path.rpartition("/")[2])
-            return kind and {"kind": f"{kind}List", "metadata": {"resourceVersion": "1"},
-                             "items": [o for o in objects if o["kind"] == kind]}
-
-        class Handler(BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_GET(self):
-                requests.append(self.path)
-                found = respond(self.path.partition("?")[0])
-                body = json.dumps(found or {"kind": "Status", "reason": "NotFound", "code": 404}).encode()
-                self.send_response(422 if "watch=" in self.path else 200 if found else 404)  # clients then list
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *_):
-                pass
-
-        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
-        server.socket.listen(64)  # scoutctl lists all kinds at once.
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.shutdown)
-        (self.folder / "config").write_text(json.dumps({
-            "current-context": "c",
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c", "namespace": "prod"}}],
-            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}],
-            "users": [{"name": "c", "user": {}}],
-        }))
+        self.server = server = self.enterContext(ApiServer(objects))
+        server.page_size = 500
+        if queries is not None:
+            server.queries = {"": {"kind": "APIResourceList"}} | queries
+        (self.folder / "config").write_text(server.kubeconfig(credentials={}, namespace="prod"))
         return "--kubeconfig", "config"
+
+    @property
+    def requests(self):
+        return [request.path for request in self.server.received]
 
     @staticmethod
     def kept_end(name):
@@ -131,8 +98,7 @@ class ClusterTest(AnswerTest):
         flags = self.serve(load("complete/dump.yaml"))
         self.assertEqual(self.answer("why", "app", "--live", *flags, exit_code=0)["problems"], [])
         # After a refused watch, a request for one object only checks the server's resource version.
-        paths = [path.partition("?")[0] for path in self.requests if "watch=" not in path and not path.endswith("?limit=1")]
-        lists = [path for path in paths if path.rpartition("/")[2] in PLURALS]
+        lists = [path.partition("?")[0] for path in self.requests if "watch=" not in path and not path.endswith("?limit=1")]
         self.assertIn("/api/v1/pods", lists)
         self.assertEqual(len(lists), len(set(lists)), lists)
 

@@ -10,13 +10,11 @@ import operator
 import shlex
 import shutil
 import subprocess
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from urllib.parse import parse_qs, urlsplit
 
 import yaml
+from api_server import ApiServer
 from cluster_builder import Cluster, ago, name_of, set_condition
 from contract import violations
 from harness import AnswerTest
@@ -131,35 +129,6 @@ def mark_nodes(cluster, labels=None, annotations=None, **info):
         node["status"]["nodeInfo"] |= info
         node["metadata"]["labels"] |= labels or {}
         node["metadata"]["annotations"] |= annotations or {}
-
-
-class ApiServer(BaseHTTPRequestHandler):
-    """Serves `server.cluster` one object a page. A replica that is not the leader answers the first status query."""
-
-    def do_GET(self):
-        url, server = urlsplit(self.path), self.server
-        plural, query = url.path.rpartition("/")[2], parse_qs(url.query)
-        if plural in server.failing:
-            self.respond(server.failing[plural], {"kind": "Status", "message": f"no {plural} here\n"})
-        elif plural == "status":
-            server.status_queries += 1
-            follower = {"hearsAgents": False, "agents": []} if server.status_queries == 1 else {}
-            self.respond(200, server.cluster.status["status"] | follower)
-        else:
-            served = (*KINDS, "VirtualMachine", "PersistentVolumeClaim", "PersistentVolume")
-            kind = next(each for each in served if plural in (f"{each.lower()}s", f"{each.lower()[:-1]}ies"))
-            items, at = server.cluster.all(kind), int(query.get("continue", ["0"])[0])
-            more = {"continue": str(at + 1)} if at + 1 < len(items) else {}
-            self.respond(200, {"kind": f"{kind}List", "metadata": more, "items": items[at : at + 1]})
-
-    def respond(self, code, body):
-        self.send_response(code)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
-
-    def log_message(self, *_):
-        pass
 
 
 @unittest.skipUnless(shutil.which("kubectl"), "no kubectl: it is not installed")
@@ -641,26 +610,26 @@ class DoctorTest(DoctorCase):
         self.assertNotIn("\x1b", self.table())
 
     def test_a_cluster_is_read_page_by_page_and_its_leader_is_asked(self):
-        server = self.enterContext(HTTPServer(("127.0.0.1", 0), ApiServer))
-        server.cluster, server.failing, server.status_queries = self.cluster, {"plugins": 404}, 0
-        server.socket.listen(64)  # scoutctl lists all kinds at once.
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        self.addCleanup(server.shutdown)
-        (self.folder / "config").write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "current-context": "c",
-            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}],
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "shop"}}],
-            "users": [{"name": "u", "user": {}}]}))
+        server = self.enterContext(ApiServer(self.cluster.objects))
+        server.page_size, server.failures = 1, {"plugins": 404}
+        leader = self.cluster.status["status"]
+        follower = leader | {"hearsAgents": False, "agents": []}
+        server.queries["/status"] = [follower, leader]
+        (self.folder / "config").write_text(server.kubeconfig(credentials={}, namespace="shop"))
+
+        def status_queries():
+            return sum(resource == "status" for resource, _ in server.requests)
 
         def first(exit_code, *options):
             return self.answer("doctor", "--kubeconfig", "config", *options, exit_code=exit_code)["findings"][0]
 
-        self.assertEqual((first(0)["status"], server.status_queries), ("ok", 2))
-        self.assertEqual((first(3, "--live")["code"], server.status_queries), ("kubelets-unknown", 2))
+        self.assertEqual((first(0)["status"], status_queries()), ("ok", 2))
+        self.assertEqual((first(3, "--live")["code"], status_queries()), ("kubelets-unknown", 2))
         for plural, code in (("status", 404), ("services", 403), ("nodes", 403)):
-            server.failing = {plural: code}
+            server.failures, server.message = {"plugins": 404, plural: code}, f"no {plural} here\n"
+            server.queries["/status"] = code if plural == "status" else leader
             self.assertIn(f"no {plural} here.", first(3)["message"])
-        server.failing = {"nodes": 401}
+        server.failures = {"nodes": 401}
         self.scoutctl("doctor", "--kubeconfig", "config", exit_code=2)
 
     def test_bad_input_is_an_error(self):

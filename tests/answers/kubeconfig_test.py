@@ -2,53 +2,25 @@
 """scoutctl accepts the kubeconfigs that kubectl accepts. The API server is a mock on loopback."""
 
 import json
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from api_server import ApiServer
 from harness import AnswerTest
-
-
-class EmptyCluster(BaseHTTPRequestHandler):
-    """Lists no objects, and forbids listing VMIs."""
-
-    def log_message(self, *_):
-        pass
-
-    def do_GET(self):
-        self.server.credentials.add(self.headers["Authorization"])
-        code = 403 if "/virtualmachineinstances?" in self.path else 422 if "watch=" in self.path else 200
-        status = {"kind": "Status", "code": code, "message": "refused"}
-        body = json.dumps({"metadata": {"resourceVersion": "1"}, "items": []} if code == 200 else status).encode()
-        self.send_response(code)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
 
 
 class KubeconfigTest(AnswerTest):
     def serve(self):
-        self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), EmptyCluster))
-        self.server.credentials = set()
-        self.server.handle_error = lambda *_: None
-        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
-        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(self.server.shutdown)
-        return f"http://127.0.0.1:{self.server.server_port}"
+        self.server = self.enterContext(ApiServer([]))
+        self.server.failures["virtualmachineinstances"] = 403
+        return self.server
 
     def stuck(self, user, exit_code=3):
-        config = {
-            "current-context": "c",
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-            "clusters": [{"name": "c", "cluster": {"server": self.serve()}}],
-            "users": [{"name": "u", "user": user}],
-        }
-        (self.folder / "config").write_text(json.dumps(config))
+        (self.folder / "config").write_text(self.serve().kubeconfig(credentials=user))
         return self.scoutctl("stuck", "--live", "--kubeconfig", "config", exit_code=exit_code)
 
     def stuck_with_yaml(self, *flags, cluster="", user="<<: *admin", exit_code=3):
         (self.folder / "config").write_text(f"""current-context: 0755
-clusters: [{{name: no, cluster: {{server: "{self.serve()}", {cluster}}}}}]
+clusters: [{{name: no, cluster: {{server: "{self.serve().url}", {cluster}}}}}]
 contexts:
 - {{name: base, context: &base {{cluster: no, user: admin}}}}
 - {{name: 0755, context: {{<<: *base, user: 1e3}}}}

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lists follow kubectl's conventions, and reports lead with their verdict. The API server is a mock on loopback."""
 
-import json
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from api_server import ApiServer
 from cluster_builder import Cluster
 from harness import AnswerTest
 
@@ -103,47 +101,16 @@ class DumpListTest(AnswerTest):
         self.assertNotIn("kubeconfig", self.scoutctl("baseline", "node/n1", exit_code=2).stderr)
 
 
-class ApiServer(BaseHTTPRequestHandler):
-    """Lists the objects of small_cluster(). Requests for virt-scout's API groups get the code `scout_code`."""
-
-    def log_message(self, *_):
-        pass
-
-    def do_GET(self):
-        path, _, query = self.path.partition("?")
-        code = 422 if "watch=" in query else 200
-        if "virt-scout.io" in path:
-            code = self.server.scout_code if not query else 404
-        items = [item for item in self.server.objects if path.endswith(f"/{item['kind'].lower()}s")]
-        listing = {"metadata": {"resourceVersion": "1"}, "items": items}
-        body = json.dumps(listing if code == 200 else {"kind": "Status", "code": code}).encode()
-        self.send_response(code)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-
 class LiveListTest(AnswerTest):
     def setUp(self):
         super().setUp()
-        self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), ApiServer))
         cluster = small_cluster()
         cluster.control_plane()
-        self.server.objects = cluster.objects
-        for item in self.server.objects:
+        for item in cluster.objects:
             item["metadata"].setdefault("resourceVersion", "1")
-        self.server.scout_code = 404
-        self.server.handle_error = lambda *_: None
-        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
-        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(self.server.shutdown)
-        config = {
-            "current-context": "c",
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "prod"}}],
-            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server.server_port}"}}],
-            "users": [{"name": "u", "user": {"token": "t"}}],
-        }
-        (self.folder / "config").write_text(json.dumps(config))
+        self.server = self.enterContext(ApiServer(cluster.objects))
+        self.server.crd_status = 404
+        (self.folder / "config").write_text(self.server.kubeconfig(namespace="prod"))
 
     def text(self, *words):
         return self.scoutctl(*words, "--kubeconfig", "config", exit_code=0).stdout
@@ -156,7 +123,7 @@ class LiveListTest(AnswerTest):
         self.assertIn("  prod/web\n  Fix: install virt-scout\n", text)
 
     def test_a_forbidden_request_does_not_mean_that_it_is_not_installed(self):
-        self.server.scout_code = 403
+        self.server.queries[""] = self.server.failures["v1alpha1"] = 403  # discovery of both API groups
         self.assertNotIn("not installed", self.text("protection"))
 
     def test_lists_use_the_namespace_of_the_context(self):

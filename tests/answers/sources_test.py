@@ -5,64 +5,21 @@ import json
 import os
 import shutil
 import subprocess
-import threading
 import unittest
 from datetime import datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from unittest import mock
-from urllib.parse import urlsplit
 
+from api_server import HANGS, QUERY_API, ApiServer
 from cluster_builder import CASCADE_LAKE, SKYLAKE, Cluster, ago
 from harness import AnswerTest
 
-QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
 WHERE = "/namespaces/prod/virtualmachineinstances/web/where"
-HANGS = "hangs"
 
 
-class Api(BaseHTTPRequestHandler):
-    """Lists the server's objects. `queries` has the aggregator's responses by path: a body or a status code."""
-
-    def log_message(self, *_):
-        pass
-
-    def do_GET(self):
-        self.server.requests.append(self)
-        path = urlsplit(self.path).path
-        if path.startswith(QUERY_API):
-            response = self.server.queries.get(path.removeprefix(QUERY_API), 404)
-        else:
-            response = self.listing(path.split("/"))
-        if response == HANGS:
-            self.server.ended.wait()
-            return
-        code = response if isinstance(response, int) else 200
-        body = json.dumps(response if code == 200 else {"kind": "Status", "code": code, "message": "refused"}).encode()
-        if code == 503:
-            body = b"service unavailable\n"
-        self.send_response(code)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def listing(self, parts):
-        if parts[-1] in self.server.failing:
-            return self.server.failing[parts[-1]]
-        if "virt-scout.io" in parts:
-            return 404
-        if parts[-2] == "virtualmachineinstances":
-            return 404
-        if "watch=" in self.path:
-            return 422
-        namespace = parts[-2] if parts[-3] == "namespaces" else None
-        items = [
-            item
-            for item in self.server.objects
-            if parts[-1] in (item["kind"].lower() + "s", item["kind"].lower() + "es")
-            and namespace in (None, item["metadata"].get("namespace"))
-        ]
-        return {"metadata": {"resourceVersion": "1"}, "items": items}
+class Server(ApiServer):
+    # check_test.py and describe_test.py set `failures` by this name.
+    failing = property(fset=lambda self, failures: setattr(self, "failures", failures))
 
 
 def placement(**verdicts):
@@ -84,14 +41,8 @@ class SourceTest(AnswerTest):
         self.cluster.node("old", SKYLAKE)
         self.cluster.vm("web", "n1")["metadata"]["labels"] = {"app": "web"}
         self.add_vmi("vault", "db")
-        self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Api))
-        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
-        vars(self.server).update(objects=self.cluster.objects, queries={}, failing={}, requests=[])
-        self.server.ended = threading.Event()
-        self.server.handle_error = lambda *_: None
-        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(self.server.shutdown)
-        self.addCleanup(self.server.ended.set)
+        self.server = self.enterContext(Server(self.cluster.objects))
+        self.server.crd_status = 404
         self.use_context()
 
     def add_vmi(self, namespace, name):
@@ -99,13 +50,8 @@ class SourceTest(AnswerTest):
         self.cluster.add("kubevirt.io/v1", "VirtualMachineInstance", name, namespace, spec={}, status=status)
 
     def use_context(self, **context):
-        config = {
-            "current-context": "lab",
-            "contexts": [{"name": "lab", "context": {"cluster": "c", **context}}],
-            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server.server_port}"}}],
-        }
         (self.folder / ".kube").mkdir(exist_ok=True)
-        (self.folder / ".kube/config").write_text(json.dumps(config))
+        (self.folder / ".kube/config").write_text(self.server.kubeconfig("lab", user="", **context))
 
     def run_as_plugin(self):
         plugin = self.folder / "kubectl-scout"
@@ -178,7 +124,7 @@ class BestAnswerTest(SourceTest):
             self.assertEqual(counts, [2, 1], words)
 
     def test_a_user_who_may_not_list_nodes_gets_the_aggregator(self):
-        self.server.failing["nodes"] = 403
+        self.server.failures["nodes"] = 403
         self.use_context(namespace="prod")
         self.run_as_plugin()
         self.install({WHERE: placement(n2="CAN")})
@@ -188,7 +134,7 @@ class BestAnswerTest(SourceTest):
             self.assertIn("source: the aggregator (context lab); cluster objects not used: you are not", stderr)
 
     def test_forbidden_pods_do_not_spoil_the_aggregator(self):
-        self.server.failing["pods"] = 403
+        self.server.failures["pods"] = 403
         self.install({WHERE: placement(n2="CAN", old="CAN")})
         verdicts, stderr = self.where("prod/web", exit_code=3)
         self.assertEqual(verdicts, {"n2": "can", "old": "cannot"})
@@ -197,7 +143,7 @@ class BestAnswerTest(SourceTest):
 
     def test_live_does_not_ask_the_aggregator(self):
         self.where("web", "--live")
-        self.assertEqual([each.path for each in self.server.requests if QUERY_API in each.path], [])
+        self.assertEqual([each.path for each in self.server.received if QUERY_API in each.path], [])
 
     def test_no_source_at_all(self):
         (self.folder / ".kube/config").unlink()
@@ -207,7 +153,7 @@ class BestAnswerTest(SourceTest):
 class PermissionsTest(SourceTest):
     def test_a_can_without_capacity_is_incomplete(self):
         for resource, kind in (("pods", "Pod"), ("nodes", "Node")):
-            self.server.failing = {resource: 403}
+            self.server.failures = {resource: 403}
             self.install({WHERE: placement(small="CAN", n2="CAN")})
             lines = self.scoutctl("where", "prod/web", exit_code=3).stdout.splitlines()
             self.assertRegex(lines[0], "^It is unknown whether .* incomplete")
@@ -228,13 +174,13 @@ class PermissionsTest(SourceTest):
         self.run_as_plugin()
         self.assertNotIn("capacity and volumes", self.scoutctl("where", "prod/web", exit_code=0).stdout)
         for resource in ("pods", "nodes"):
-            self.server.failing = {resource: 403}
+            self.server.failures = {resource: 403}
             expect_warning()
 
     def test_why_takes_the_cause_from_the_aggregator_without_pods(self):
         vmi = self.cluster.vm("dead", "n1", age=600)
         vmi["status"]["phase"] = "Failed"
-        self.server.failing = {"pods": 403, "events": 403}
+        self.server.failures = {"pods": 403, "events": 403}
         end = {"vmi": "prod/dead", "pod": "virt-launcher-dead-x", "cause": "node-pressure", "certain": True}
         for age, code, text in ((60, 0, "was low on"), (6000, 3, "unknown")):
             ended = {"ended": True, "endedUnixMs": int(datetime.fromisoformat(ago(age)).timestamp() * 1000)}
@@ -244,7 +190,7 @@ class PermissionsTest(SourceTest):
             self.assertNotIn("scoutctl protection", out)
 
     def test_a_user_without_any_source_learns_why(self):
-        self.server.failing = {"nodes": 403, "virtualmachineinstances": 403}
+        self.server.failures = {"nodes": 403, "virtualmachineinstances": 403}
         why = WHERE.replace("where", "why")
         for queries, reason in (({}, "not installed"), ({"": {}, WHERE: 403, why: 403, "/nodes": 403}, "HTTP 403")):
             self.server.queries = queries
@@ -254,7 +200,7 @@ class PermissionsTest(SourceTest):
         self.assertIn("needs to list nodes cluster-wide", self.scoutctl("stuck", exit_code=2).stderr)
 
     def test_forbidden_kinds_take_one_line(self):
-        self.server.failing = dict.fromkeys(("pods", "resourcequotas", "csinodes"), 403)
+        self.server.failures = dict.fromkeys(("pods", "resourcequotas", "csinodes"), 403)
         (line,) = [each for each in self.where("prod/web", exit_code=3)[1].splitlines() if "left out" in each]
         self.assertIn("CSINode, Pod, ResourceQuota", line)
         self.assertEqual(self.where("prod/web", "--live", exit_code=3)[1].count("HTTP 403"), 3)
@@ -279,7 +225,7 @@ class ActionTest(SourceTest):
             self.use_context(**context)
             stderr = self.scoutctl("migrate", "web", "--cancel", exit_code=2).stderr
             self.assertIn(f"no VMI {ns}/web; did you mean prod/web?", stderr)
-        self.assertEqual([each.path for each in self.server.requests if "/prod/" in each.path], [])
+        self.assertEqual([each.path for each in self.server.received if "/prod/" in each.path], [])
 
     def test_dry_run_takes_kubectls_values(self):
         dump = self.dump(self.cluster.objects)
@@ -294,12 +240,12 @@ class FlagsTest(SourceTest):
     def test_impersonation_is_in_every_request(self):
         self.install({WHERE: placement(n2="CAN")})
         self.scoutctl("--as-group", "a", "where", "web", "--as=eve", "--as-group=b", "-nprod", "-o=json", exit_code=0)
-        for request in self.server.requests:
+        for request in self.server.received:
             self.assertEqual(request.headers.get_all("Impersonate-User"), ["eve"])
             self.assertCountEqual(request.headers.get_all("Impersonate-Group"), ["a", "b"])
 
     def test_a_request_times_out(self):
-        self.server.failing["nodes"] = HANGS
+        self.server.failures["nodes"] = HANGS
         self.assertRegex(self.scoutctl("nodes", "--request-timeout=0.3s", exit_code=2).stderr, "nodes.*time")
         self.assertIn("--request-timeout must be", self.scoutctl("nodes", "--request-timeout=x", exit_code=2).stderr)
 
@@ -313,9 +259,9 @@ class FlagsTest(SourceTest):
         self.install({"/status": {"version": "0.7.1"}})
         lines = self.scoutctl("version", exit_code=0).stdout.splitlines()
         self.assertEqual(lines[1:], ["Aggregator version: 0.7.1", "KubeVirt version: v1.8.4"])
-        self.server.requests.clear()
+        self.server.received.clear()
         self.assertIsNone(self.answer("version", "--client", exit_code=0)["kubevirt"])
-        self.assertEqual(self.server.requests, [])
+        self.assertEqual(self.server.received, [])
 
 
 class SelectionTest(SourceTest):
@@ -357,7 +303,7 @@ class SelectionTest(SourceTest):
 
     def test_labels_that_cannot_be_read_are_an_error(self):
         self.install({"/virtualmachineinstances": {}})
-        self.server.failing["virtualmachineinstances"] = 403
+        self.server.failures["virtualmachineinstances"] = 403
         self.assertIn("failed to read labels", self.scoutctl("guests", "-l", "app=web", exit_code=2).stderr)
 
 
@@ -378,7 +324,7 @@ class CompletionTest(SourceTest):
         self.assertEqual(self.complete("protection", "vault/"), ["vault/db"])
 
     def test_errors_are_silent(self):
-        self.server.failing["nodes"] = 403
+        self.server.failures["nodes"] = 403
         self.assertEqual(self.complete("drain-plan", ""), [])
         self.assertEqual(self.complete("drain-plan", "--from", "absent", ""), [])
 
@@ -386,7 +332,7 @@ class CompletionTest(SourceTest):
         self.cluster.node("n$(touch hit)")
         self.cluster.node("n3")
         self.dump(self.cluster.objects)
-        self.server.failing["nodes"] = 403
+        self.server.failures["nodes"] = 403
         script = """source <(scoutctl completion bash)
             COMP_WORDS=(scoutctl drain-plan --from = dump.json n); COMP_CWORD=5; _scoutctl; echo "${COMPREPLY[@]}" """
         environment = {"PATH": f"{Path(os.environ['SCOUTCTL']).resolve().parent}:{os.environ['PATH']}"}

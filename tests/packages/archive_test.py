@@ -6,7 +6,6 @@ usage: archive_test.py PACKAGES_DIR [unittest options]      as root
 """
 
 import hashlib
-import http.server
 import json
 import os
 import shutil
@@ -23,6 +22,9 @@ from pathlib import Path
 
 import yaml
 from support import ROOT, VERSION, attempt, emulate, machine_of, need_packages, packages_folder, run, until, write
+
+sys.path.append(str(ROOT / "tests/answers"))
+from api_server import ApiServer
 
 STEM = f"scoutctl-{VERSION}-linux"
 FOLDER = "/opt/my tools:1"  # the loader splits lists of paths at spaces and colons
@@ -46,17 +48,6 @@ class NameServer(socketserver.BaseRequestHandler):
         address = b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4\x7f\0\0\1" if question.endswith(b"\0\1\0\1") else b""
         header = query[:2] + b"\x81\x80\0\1\0" + bytes([bool(address)]) + bytes(4)
         connection.sendto(header + question + address, self.client_address)
-
-
-class ApiServer(http.server.BaseHTTPRequestHandler):
-    """Records each request's token, and has no objects."""
-
-    def do_GET(self):
-        self.server.tokens.append(self.headers["Authorization"])
-        self.send_error(404)
-
-    def log_message(self, *_):
-        pass
 
 
 class ArchiveTest(unittest.TestCase):
@@ -179,13 +170,9 @@ class ArchiveTest(unittest.TestCase):
                 self.assertRegex(" ".join(self.nodes(f"--aggregator={host}:9286", *tls)), "amd-epyc")
 
     def start_api_server(self):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ApiServer)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.certificate, self.key)
-        server.socket = context.wrap_socket(server.socket, server_side=True)
-        server.tokens = []
-        self.serve(server)
-        return server
+        return self.enterContext(ApiServer([], tls=context))
 
     def reaches(self, server, host, *words, **environment):
         """Says whether a request arrives with the token of a credential plugin. The kubeconfig has no CA."""
@@ -194,16 +181,10 @@ class ArchiveTest(unittest.TestCase):
         write(self.root / "data/environ", "", 0o666)
         script = f"cat /proc/$$/environ >/data/environ; echo '{credential}'"
         plugin = {"apiVersion": version, "command": "/bin/sh", "args": ["-c", script], "interactiveMode": "Never"}
-        config = {
-            "current-context": "test",
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-            "clusters": [{"name": "test", "cluster": {"server": f"https://{host}:{server.server_port}"}}],
-            "users": [{"name": "test", "user": {"exec": plugin}}],
-        }
-        write(self.root / "data/kubeconfig", json.dumps(config))
-        server.tokens.clear()
+        write(self.root / "data/kubeconfig", server.kubeconfig(credentials={"exec": plugin}).replace("127.0.0.1", host))
+        server.received.clear()
         self.inside("scoutctl", "nodes", "--kubeconfig=/data/kubeconfig", *(words or ["--live"]), **environment)
-        return "Bearer secret" in server.tokens
+        return "Bearer secret" in server.credentials
 
     def test_trusts_the_ca_bundle_of_each_distribution(self):
         server = self.start_api_server()
