@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 )
@@ -23,9 +24,12 @@ type part struct {
 	ended     chan struct{} // closed once the running one has ended
 }
 
-// run starts this program again as a part of its own.
+var kubernetesPrograms = map[string]string{
+	"apiserver": "kube-apiserver", "controllers": "kube-controller-manager", "scheduler": "kube-scheduler"}
+
+// run starts one of Kubernetes' programs.
 func (c *cluster) run(name string, flags ...string) error {
-	return c.runProgram(name, c.program, append([]string{name}, flags...)...)
+	return c.runProgram(name, filepath.Join(filepath.Dir(c.program), "kubernetes", kubernetesPrograms[name]), flags...)
 }
 
 func (c *cluster) runProgram(name, program string, arguments ...string) error {

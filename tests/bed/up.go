@@ -205,7 +205,7 @@ func (c *cluster) startEtcd(client, peer int) error {
 	if c.etcd != "" {
 		return c.runProgram("etcd", c.etcd, flags...)
 	}
-	return c.run("etcd", flags...)
+	return c.runProgram("etcd", c.program, append([]string{"etcd"}, flags...)...)
 }
 
 func (c *cluster) startServer(port int) error {

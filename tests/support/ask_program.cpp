@@ -11,9 +11,9 @@
 #include <boost/asio/io_context.hpp>
 
 #include "base/os/child_process.h"
-#include "tests/support/bed.h"
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
+#include "tests/support/test_data.h"
 
 namespace scout::test {
 
@@ -50,7 +50,8 @@ std::vector<std::string> ask_program(std::vector<std::string> argv,
 
 std::vector<std::string> ask_kubernetes(const std::string& command,
                                         const std::vector<std::string>& questions) {
-    return ask_program({bed_program().string(), command}, questions);
+    const auto program = source_root() / "build/kubernetes/kubernetes";
+    return ask_program({program.string(), command}, questions);
 }
 
 }  // namespace scout::test

@@ -12,8 +12,8 @@ namespace scout::test {
 [[nodiscard]] std::vector<std::string> ask_program(std::vector<std::string> argv,
                                                    const std::vector<std::string>& questions);
 
-/// Kubernetes' own code: `command` is filters, matches or selector (tests/bed/README.md). Needs
-/// SCOUT_BED_OR_SKIP() before.
+/// Kubernetes' own code: `command` is filters, matches or selector (tests/bed/README.md). Only
+/// tools/full builds it.
 [[nodiscard]] std::vector<std::string> ask_kubernetes(const std::string& command,
                                                       const std::vector<std::string>& questions);
 

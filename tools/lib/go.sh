@@ -29,12 +29,26 @@ build_go() {
     }
 }
 
+# use_kubernetes FOLDER: makes the bed start the Kubernetes programs in that folder.
+use_kubernetes() { ln -sfn "$1" "$root/build/bed/kubernetes"; }
+
 build_bed() {
-    local version
-    [[ -x $bed_program ]] || note "building the control plane, which takes about five minutes without Go's cache"
+    need_conda kubernetes kubernetes-server=1.34
+    build_go tests/bed "$bed_program"
+    use_kubernetes "$cache/kubernetes/bin"
+}
+
+# Compiles a newer Kubernetes than the ready-made one, with the commands that query its scheduler.
+build_kubernetes() {
+    local folder=$root/build/kubernetes version name
+    [[ -x $folder/kubernetes ]] || note "compiling Kubernetes, which takes about five minutes without Go's cache"
     # The API server gets its version from the linker, as in Kubernetes' own build.
-    version=$(sed -n 's/^\tk8s.io\/kubernetes //p' "$root/tests/bed/go.mod")
-    build_go tests/bed "$bed_program" "-X k8s.io/component-base/version.gitVersion=$version"
+    version=$(sed -n 's/^\tk8s.io\/kubernetes //p' "$root/tests/bed/kubernetes/go.mod")
+    build_go tests/bed/kubernetes "$folder/kubernetes" "-X k8s.io/component-base/version.gitVersion=$version"
+    for name in kube-apiserver kube-controller-manager kube-scheduler; do
+        ln -sf kubernetes "$folder/$name"
+    done
+    use_kubernetes "$folder"
 }
 
 build_launchers() { build_go tests/launcher/standin "$launchers_program"; }

@@ -23,7 +23,7 @@ import (
 func oracle(name string, files []string) error {
 	in := os.Stdin
 	if len(files) > 1 {
-		return fmt.Errorf("expected: bed %s [FILE]", name)
+		return fmt.Errorf("expected: kubernetes %s [FILE]", name)
 	}
 	if len(files) == 1 {
 		file, err := os.Open(files[0])
