@@ -11,10 +11,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
@@ -87,25 +88,34 @@ func (c *cluster) as(user string, groups ...string) (dynamic.Interface, error) {
 	return dynamic.NewForConfig(own)
 }
 
+// informer avoids client-go's dynamicinformer, which imports the clients of all kinds and doubles the compile time.
+func (c *cluster) informer(kind schema.GroupVersionResource, namespace, selector string) cache.SharedIndexInformer {
+	client := c.admin.Resource(kind).Namespace(namespace)
+	return cache.NewSharedIndexInformer(&cache.ListWatch{
+		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+			options.LabelSelector = selector
+			return client.List(ctx, options)
+		},
+		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+			options.LabelSelector = selector
+			return client.Watch(ctx, options)
+		},
+	}, &unstructured.Unstructured{}, 0, cache.Indexers{})
+}
+
 // follow starts the caches and returns once they hold what there is.
 func (c *cluster) follow(ctx context.Context) error {
-	all := dynamicinformer.NewDynamicSharedInformerFactory(c.admin, 0)
-	launchers := dynamicinformer.NewFilteredDynamicSharedInformerFactory(c.admin, 0, "",
-		func(options *metav1.ListOptions) { options.LabelSelector = "kubevirt.io=virt-launcher" })
-	c.informers[pods] = launchers.ForResource(pods).Informer()
+	c.informers[pods] = c.informer(pods, "", "kubevirt.io=virt-launcher")
 	for _, kind := range []schema.GroupVersionResource{vmis, moves, nodes, kubevirts} {
-		c.informers[kind] = all.ForResource(kind).Informer()
+		c.informers[kind] = c.informer(kind, "", "")
 	}
-	components := dynamicinformer.NewFilteredDynamicSharedInformerFactory(c.admin, 0, kubevirtSpace,
-		func(options *metav1.ListOptions) {
-			options.LabelSelector = "kubevirt.io in (virt-handler,virt-api,virt-controller)"
-		})
-	c.informers[componentPods] = components.ForResource(pods).Informer()
-	c.informers[daemonSets] = components.ForResource(daemonSets).Informer()
+	const components = "kubevirt.io in (virt-handler,virt-api,virt-controller)"
+	c.informers[componentPods] = c.informer(pods, kubevirtSpace, components)
+	c.informers[daemonSets] = c.informer(daemonSets, kubevirtSpace, components)
 	// A KubeVirt before 1.9 has no plugins, and a test may leave out VirtualMachines.
 	for _, kind := range []schema.GroupVersionResource{plugins, vms} {
 		if _, err := c.admin.Resource(kind).List(ctx, metav1.ListOptions{Limit: 1}); !apierrors.IsNotFound(err) {
-			c.informers[kind] = all.ForResource(kind).Informer()
+			c.informers[kind] = c.informer(kind, "", "")
 		}
 	}
 	for _, informer := range c.informers {
