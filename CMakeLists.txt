@@ -58,7 +58,7 @@ if(BUILD_TESTING)
     enable_testing()
     add_subdirectory(tests)
 else()
-    # tools/test runs the seeds without sanitizers.
+    # evacuation_simulation needs no test packages.
     add_subdirectory(tests/simulation EXCLUDE_FROM_ALL)
 endif()
 if(SCOUT_FUZZ)

@@ -15,7 +15,7 @@ foreach(module dom state table findings timeline drain pressure migrations vms n
 endforeach()
 configure_file(check/page/sources.h.in "${CMAKE_BINARY_DIR}/cli/page_sources.h" @ONLY)
 
-scout_library(cli
+scout_library(cli CLI
     SOURCES
         app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp
         backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp

@@ -1,11 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-# How every target of the tree is built: flags, where programs land, the three declaring functions.
+# How every target of the tree is built: flags, where programs land, the declaring functions.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+
+# Another compiler may have new warnings, which must not stop a user's first build.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^19[.]"
+    AND NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)
+    set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
+endif()
 
 find_program(SCOUT_CCACHE ccache)
 if(SCOUT_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -85,17 +91,20 @@ function(scout_compile target headers)
     endif()
 endfunction()
 
-# In the functions below, GRPC selects the precompiled headers that include gRPC and protobuf.
+# In the functions below, GRPC selects the precompiled headers that include gRPC and protobuf, and CLI those
+# with CLI11, where the build has them.
 macro(scout_choose_headers out kind)
     set(${out} scout_${kind}_headers)
     if(arg_GRPC)
         set(${out} scout_${kind}_grpc_headers)
+    elseif(arg_CLI AND TARGET scout_${kind}_cli_headers)
+        set(${out} scout_${kind}_cli_headers)
     endif()
 endmacro()
 
-# scout_library(name [GRPC] SOURCES … [PUBLIC …] [PRIVATE …]): one folder, one library, target scout::name.
+# scout_library(name [GRPC | CLI] SOURCES … [PUBLIC …] [PRIVATE …]): one folder, one library, target scout::name.
 function(scout_library name)
-    cmake_parse_arguments(arg "GRPC" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
+    cmake_parse_arguments(arg "GRPC;CLI" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
     add_library(scout_${name} STATIC)
     add_library(scout::${name} ALIAS scout_${name})
     target_include_directories(scout_${name} PUBLIC "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/lib")
@@ -111,54 +120,4 @@ function(scout_program name)
     target_link_libraries(${name} PRIVATE ${arg_LINK})
     scout_choose_headers(headers product)
     scout_compile(${name} ${headers} ${arg_SOURCES})
-endfunction()
-
-# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE [SLOW suite …]]): one GoogleTest program,
-# with one ctest entry for each suite. WHOLE makes one entry for the program, for tests that share a control plane; it is
-# skipped if that is missing ("no bed: …"). SLOW suites get a second entry, which only tools/full runs.
-function(scout_test name)
-    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL" "SOURCES;LINK;SLOW" ${ARGN})
-    add_executable(${name}_test)
-    target_link_libraries(${name}_test PRIVATE scout_test_flags scout::test_support scout::test_main ${arg_LINK})
-    scout_choose_headers(headers test)
-    scout_compile(${name}_test ${headers} ${arg_SOURCES})
-    set(labels "${arg_LABEL}")
-    if(NOT labels)
-        set(labels "unit")
-    endif()
-    if("unit" IN_LIST labels)
-        cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
-        add_dependencies(unit_tests_${folder} ${name}_test)
-    endif()
-    if(arg_WHOLE)
-        list(TRANSFORM arg_SLOW APPEND ".*")
-        list(JOIN arg_SLOW ":" slow)
-        set(entries ${name})
-        add_test(NAME ${name} COMMAND ${name}_test "--gtest_filter=*-${slow}")
-        if(slow)
-            list(APPEND entries ${name}_slow)
-            add_test(NAME ${name}_slow CONFIGURATIONS full COMMAND ${name}_test "--gtest_filter=${slow}")
-        endif()
-        set_tests_properties(${entries} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
-            SKIP_REGULAR_EXPRESSION "no bed: ")
-        if(slow)
-            # A sanitized build simulates about 20 times more slowly than an optimised one.
-            set_tests_properties(${name}_slow PROPERTIES TIMEOUT 7200 COST 400)
-        endif()
-        return()
-    endif()
-    set(suites "${CMAKE_CURRENT_BINARY_DIR}/${name}_suites.cmake")
-    add_custom_command(TARGET ${name}_test POST_BUILD BYPRODUCTS "${suites}" VERBATIM
-        COMMAND "${CMAKE_COMMAND}" "-DPROGRAM=$<TARGET_FILE:${name}_test>" -DNAME=${name} -DLABEL=${labels}
-            "-DOUTPUT=${suites}" -P "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/ScoutListSuites.cmake")
-    # A program that was not built fails instead of having no tests.
-    file(CONFIGURE OUTPUT "${suites}.include" CONTENT [[
-if(EXISTS "@suites@")
-    include("@suites@")
-else()
-    add_test(@name@.NOT_BUILT @name@.NOT_BUILT)
-    set_tests_properties(@name@.NOT_BUILT PROPERTIES LABELS @labels@)
-endif()
-]] @ONLY)
-    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${suites}.include")
 endfunction()

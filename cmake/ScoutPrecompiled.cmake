@@ -3,6 +3,7 @@
 # builds without these. See docs/decisions/0017-build-time.md.
 
 option(SCOUT_PRECOMPILE "precompile the headers that most sources include (clang only)" ON)
+option(SCOUT_PRECOMPILE_CODE "also compile the inline functions and templates of those headers only once" OFF)
 
 set(scout_product_headers
     <algorithm> <array> <charconv> <chrono> <cstdint> <deque> <filesystem> <functional> <future> <limits> <map>
@@ -17,6 +18,7 @@ set(scout_product_grpc_headers ${scout_product_headers}
     <google/protobuf/generated_message_reflection.h> <google/protobuf/map_field_inl.h>
     <google/protobuf/message.h> <grpcpp/grpcpp.h> <grpcpp/generic/async_generic_service.h>
     <grpcpp/impl/codegen/proto_utils.h>)
+set(scout_product_cli_headers ${scout_product_headers} <CLI/CLI.hpp>)
 set(scout_test_headers ${scout_product_headers} <gtest/gtest.h> <gmock/gmock.h>)
 set(scout_test_grpc_headers ${scout_product_grpc_headers} <gtest/gtest.h> <gmock/gmock.h>)
 
@@ -25,8 +27,26 @@ function(scout_precompile set)
     file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/no_source.cpp" CONTENT "")
     add_library(${set} OBJECT "${CMAKE_BINARY_DIR}/no_source.cpp")
     target_link_libraries(${set} PRIVATE scout_flags tl::expected Boost::headers spdlog::spdlog ${ARGN})
+    if(SCOUT_PRECOMPILE_CODE)
+        set(uses "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/precompiled_code.h")
+        set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${uses}")
+        list(APPEND ${set} <ranges> <span> <simdjson.h> "<${uses}>")
+        scout_precompile_code(${set})
+    endif()
     target_precompile_headers(${set} PRIVATE ${${set}})
     scout_sum_headers(${set})
+endfunction()
+
+# scout_precompile_code(SET): declares the library SET_code. It holds the set's functions, which its users then omit.
+function(scout_precompile_code set)
+    set(header "${CMAKE_BINARY_DIR}/CMakeFiles/${set}.dir/cmake_pch.hxx.pch")
+    target_compile_options(${set} PRIVATE -fpch-codegen)
+    add_custom_command(OUTPUT ${set}.o DEPENDS "${header}" VERBATIM
+        COMMAND "${CMAKE_CXX_COMPILER}" -g1 -ffunction-sections -fdata-sections -c "${header}" -o ${set}.o)
+    add_library(${set}_code STATIC ${set}.o)
+    set_target_properties(${set}_code PROPERTIES LINKER_LANGUAGE CXX)
+    # Unused functions refer to libraries that a program may not link.
+    target_link_options(${set}_code INTERFACE LINKER:--gc-sections)
 endfunction()
 
 # scout_sum_headers(SET): clang writes absolute paths into what it precompiles. With CCACHE_PCH_EXTSUM ccache goes by
@@ -62,6 +82,9 @@ function(scout_use_headers target set)
         target_compile_definitions(${target} PRIVATE
             $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_COMPILE_DEFINITIONS>)
     endif()
+    if(TARGET ${set}_code)
+        target_link_libraries(${target} PRIVATE ${set}_code)
+    endif()
 endfunction()
 
 # GCC 12 treats precompiled library code as ours, and its optimiser reports false warnings in it (bug 105651).
@@ -69,6 +92,10 @@ if(SCOUT_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # These two settings let ccache find in one clone what was compiled in another.
     target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+    if(SCOUT_PRECOMPILE_CODE)
+        target_compile_definitions(scout_flags INTERFACE $<TARGET_PROPERTY:simdjson::simdjson,INTERFACE_COMPILE_DEFINITIONS>)
+        scout_precompile(scout_product_cli_headers)
+    endif()
     scout_precompile(scout_product_headers)
     scout_precompile(scout_product_grpc_headers)
     if(BUILD_TESTING)

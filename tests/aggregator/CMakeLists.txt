@@ -71,7 +71,7 @@ scout_test(aggregator_bed GRPC
         query/bed_query_test.cpp
         runtime/bed_scout_config_test.cpp
     LINK scout::aggregator scout::test_kube_bed scout::test_certificates
-    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest)
+    LABEL bed TIER ci WHOLE FULL BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest)
 
 scout_test(aggregator_moving_bed GRPC
     SOURCES
@@ -81,4 +81,4 @@ scout_test(aggregator_moving_bed GRPC
         policy/bed_tuned_policies_test.cpp
         pressure/bed_pressure_test.cpp
     LINK scout::aggregator scout::test_kube_bed
-    LABEL bed WHOLE)
+    LABEL bed TIER ci WHOLE)

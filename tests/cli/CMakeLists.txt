@@ -22,8 +22,6 @@ scout_test(scoutctl
         migrate/migrate_command_test.cpp
         policy/policy_command_test.cpp policy/tune_command_test.cpp
     LINK scout::cluster Boost::json)
-if(NOT SCOUT_TESTED_PROGRAMS)
-    add_dependencies(scoutctl_test scoutctl)
-endif()
-file(RELATIVE_PATH scoutctl "${CMAKE_SOURCE_DIR}" "${tested_programs}/scoutctl")
+add_dependencies(scoutctl_test scoutctl)
+file(RELATIVE_PATH scoutctl "${CMAKE_SOURCE_DIR}" "${programs}/scoutctl")
 target_compile_definitions(scoutctl_test PRIVATE SCOUTCTL_PROGRAM="${scoutctl}")

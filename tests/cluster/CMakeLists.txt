@@ -41,18 +41,18 @@ scout_test(cluster_bed
         scheduler/bed_placing_test.cpp
         source/bed_live_test.cpp
     LINK scout::cluster scout::test_kube_bed simdjson::simdjson
-    LABEL bed WHOLE)
+    LABEL bed TIER ci WHOLE)
 
 # By an evaluator in Go: tools/lib/go.sh.
 scout_test(cluster_hook
     SOURCES
         evacuation/hook_condition_test.cpp
     LINK scout::cluster Boost::json
-    LABEL bed)
+    LABEL bed TIER ci)
 
 # Against the scheduler's own code: tests/bed/README.md.
 scout_test(cluster_scheduling
     SOURCES
         scheduler/bed_scheduling_test.cpp scheduler/random_cluster.cpp
     LINK scout::cluster Boost::json simdjson::simdjson
-    LABEL bed)
+    LABEL bed TIER full)

@@ -5,4 +5,4 @@ scout_test(drain
         disks/cluster.cpp disks/commands.cpp disks/moves_test.cpp disks/naive_test.cpp disks/storage.cpp disks/trial.cpp
         disks/vm.cpp disks/vm_controller.cpp disks/vm_migrations.cpp disks/vm_nodes.cpp disks/vm_objects.cpp
     LINK scout::drain
-    WHOLE SLOW ManySimulatedUpgrades)
+    PLAIN_HEAP CI Shard/SimulatedDiskMoves FULL ManySimulatedUpgrades)

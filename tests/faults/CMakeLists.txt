@@ -1,11 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The checks of the fault run. The run itself is a step of tools/full.
-add_test(NAME faults_invariants
-    COMMAND Python3::Interpreter -B invariants_test.py
-    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-set_tests_properties(faults_invariants PROPERTIES LABELS "e2e" TIMEOUT 180)
+scout_entry(faults_invariants quick e2e PYTHON invariants_test.py)
 
-if(COMMAND scout_stories)
-    scout_stories(deadlines deadlines FULL)
-    scout_stories(slots slots FULL)
-endif()
+scout_stories(e2e_deadlines full deadlines_test.py)
+scout_stories(e2e_slots full slots_test.py)

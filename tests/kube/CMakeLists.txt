@@ -41,4 +41,4 @@ scout_test(kube_bed
         lease/bed_lease_test.cpp
         watch/bed_informer_test.cpp
     LINK scout::test_kube_bed scout::test_kube
-    LABEL bed WHOLE)
+    LABEL bed TIER ci WHOLE)

@@ -19,4 +19,4 @@ scout_test(libvirtd
     SOURCES
         adapter/libvirtd_sandbox.cpp adapter/libvirtd_test.cpp
     LINK scout::libvirt_glue PkgConfig::LIBVIRT
-    LABEL libvirt)
+    LABEL libvirt TIER ci)

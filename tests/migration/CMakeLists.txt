@@ -34,4 +34,4 @@ scout_test(migration_bed
         placement/bed_node_selector_test.cpp
         scheduler/bed_filters_test.cpp
     LINK scout::migration Boost::json
-    LABEL bed)
+    LABEL bed TIER full)

@@ -11,18 +11,17 @@ if(NOT BUILD_TESTING)
     return()
 endif()
 
-scout_test(simulation GRPC SOURCES ${tests} LINK scout::simulation)
+scout_test(simulation GRPC SOURCES ${tests} LINK scout::simulation PLAIN_HEAP)
 add_dependencies(unit_tests_simulation evacuation_simulation)
 
-function(simulation_seeds name folder)
-    add_test(NAME simulation_${name} COMMAND "${folder}/evacuation_simulation" ${ARGN})
-    set_tests_properties(simulation_${name} PROPERTIES LABELS unit TIMEOUT 1200 COST 150)
+function(simulation_seeds name tier)
+    scout_entry(simulation_${name} ${tier} unit COST 150 COMMAND evacuation_simulation ${ARGN})
 endfunction()
 
-# Sanitizers make seeds slow, so most need the programs of another build.
-simulation_seeds(few_seeds "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" run 1 20)
-if(SCOUT_TESTED_PROGRAMS)
-    simulation_seeds(seeds_1 "${tested_programs}" run 1 500)
-    simulation_seeds(seeds_2 "${tested_programs}" run 501 1000)
-    simulation_seeds(interference "${tested_programs}" --interference run 1 100)
+simulation_seeds(few_seeds quick run 1 20)
+# Sanitizers make the other seeds too slow.
+if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize=")
+    simulation_seeds(seeds_1 ci run 21 500)
+    simulation_seeds(seeds_2 ci run 501 1000)
+    simulation_seeds(interference ci --interference run 1 100)
 endif()

@@ -5,6 +5,9 @@
 # A clone of the tree in another folder finds in the compiler cache what this one has compiled.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
 
+# with_huge_pages COMMAND…: compilers run faster with their heap in huge pages. Tests measure memory, so they get none.
+with_huge_pages() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 "$@"; }
+
 # show_progress NOUN STEP NOISE: filters a tool's output. Lines that match STEP, whose groups are the numbers done
 # and in all, become at most one line for each tenth. Lines that match NOISE are dropped. Other lines pass.
 show_progress() {
@@ -36,14 +39,16 @@ build() {
         tail -n 20 "$root/build/$preset-configure.log" >&2
         die "configuring '$preset' failed; all of it is in build/$preset-configure.log"
     }
-    (cd "$root" && NINJA_STATUS='[%f/%t] ' cmake --build --preset "$preset" --parallel "$(jobs_for_build)" \
+    (cd "$root" && NINJA_STATUS='[%f/%t] ' with_huge_pages cmake --build --preset "$preset" --parallel "$(jobs_for_build)" \
         ${targets[@]+--target "${targets[@]}"}) | show_progress "build steps" '^\[([0-9]+)/([0-9]+)\] ' '^ninja: no work'
 }
 
-# Builds the programs in the quickest way, into build/dev/bin.
+# Builds the programs in the quickest way, into build/dev/bin. Once tools/test has turned the tests on, they stay on.
 # shellcheck disable=SC2120  # the arguments are optional further targets
 build_programs() {
-    build dev scoutctl virt-scout-agent virt-scout-aggregator "$@" -- -DBUILD_TESTING=OFF -DSCOUT_BENCH=OFF
+    local options=(-DSCOUT_BENCH=OFF)
+    [[ -f $root/build/dev/CTestTestfile.cmake ]] || options+=(-DBUILD_TESTING=OFF)
+    build dev scoutctl virt-scout-agent virt-scout-aggregator "$@" -- "${options[@]}"
 }
 
 # The JUnit reports of this run, for summarise_tests.

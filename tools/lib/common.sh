@@ -10,6 +10,7 @@ readonly cache=${XDG_CACHE_HOME:-${HOME:-$root/build}/.cache}/virt-scout
 
 step_name=""
 step_started=0
+step_budget=""
 said_why=0
 
 say() { printf '==> %s\n' "$*"; }
@@ -29,17 +30,18 @@ show_help() {
 
 elapsed() { printf '%d min %02d s' $(($1 / 60)) $(($1 % 60)); }
 
-# begin NAME: ends the step before and starts this one.
+# begin NAME [BUDGET]: ends the step before and starts this one. BUDGET is in seconds, and is only printed.
 begin() {
     finish
     step_name=$1
+    step_budget=${2:-}
     step_started=$SECONDS
     say "$step_name"
 }
 
 finish() {
     if [[ -n $step_name ]]; then
-        note "$step_name: $(elapsed $((SECONDS - step_started)))"
+        note "$step_name: $(elapsed $((SECONDS - step_started)))${step_budget:+ (budget: $(elapsed "$step_budget"))}"
         step_name=""
     fi
 }

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# The static checks: format, linters, GCC and clang-tidy. Needs common.sh, packages.sh, build.sh and conda.sh.
+# The static checks: format, linters, GCC and clang-tidy. Needs common.sh, packages.sh, build.sh and go.sh.
 : "${root:?}" "${cache:?}" "${tidy_packages:?}"
 
-readonly source_folders=(agent aggregator bench cli lib libvirt_glue listener tests)
+readonly source_folders=(agent aggregator bench cli cmake lib libvirt_glue listener tests)
 readonly lint_base=96bd070
 readonly lint_tools=$cache/lint-tools
 readonly biome_version=2.2.4
@@ -105,7 +105,7 @@ lint_cpp() {
     export -f tidy_files
     mapfile -t groups < <(tidy_groups "$@")
     printf '%s\n' "${groups[@]}" |
-        xargs -L 1 -P "$(jobs_for_build)" bash -c 'trap "echo finished" EXIT; tidy_files "$@"' tidy_files |
+        with_huge_pages xargs -L 1 -P "$(jobs_for_build)" bash -c 'trap "echo finished" EXIT; tidy_files "$@"' tidy_files |
         number_steps "${#groups[@]}" | show_progress "clang-tidy runs" '^\[([0-9]+)/([0-9]+)\]$' '^$'
 }
 
@@ -157,6 +157,8 @@ lint_new_files() {
         esac
     done <<<"$files"
     need_python_linters
+    need_go
+    use_quick_go_builds
     ((${#web[@]} == 0)) || need_web_linter
     ((${#workflows[@]} == 0)) || need_conda actionlint actionlint
     run_linter actionlint "$cache/actionlint/bin/actionlint" -- "${workflows[@]}"
@@ -205,7 +207,7 @@ check_changes_with_gcc() {
     python3 -B "$root/tools/lib/check_syntax.py" "$root/build/gcc" "$(jobs_for_build)" "${files[@]}"
 }
 
-# All static checks of the gate, the cheapest first.
+# All static checks, the cheapest first.
 check_sources() {
     begin "format"
     check_format

@@ -41,12 +41,13 @@ readonly lab_packages=(libvirt-daemon libvirt-clients iproute2 python3)
 # Root file systems, images and namespaces of two real Kubernetes nodes (tests/nodes).
 readonly nodes_packages=(mmdebstrap buildah e2fsprogs iproute2 util-linux procps binutils python3)
 
-readonly test_packages=(
-    libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
-    libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
-    "chromium|chromium-browser" "chromium-driver|chromium-chromedriver"
-    python3-selenium python3-grpcio python3-protobuf
-)
+# What each tier of tests adds. Installing libclang-rt can upgrade libc's headers, so it comes before the first build.
+readonly dev_packages=("${build_packages[@]}" libclang-rt-19-dev)
+readonly quick_packages=(libgtest-dev libgmock-dev llvm-19 openssl dbus-daemon python3 python3-yaml)
+readonly lint_packages=(clang-tidy-19 clang-format-19 shellcheck python3-venv)
+readonly browser_packages=("chromium|chromium-browser" "chromium-driver|chromium-chromedriver" python3-selenium)
+readonly bed_packages=(iperf3 iputils-ping "${lab_packages[@]}" python3-grpcio python3-protobuf)
+readonly test_packages=("${quick_packages[@]}" "${lint_packages[@]}" "${browser_packages[@]}" "${bed_packages[@]}")
 # The headers for the plugin of clang-tidy.
 readonly tidy_packages=(libclang-19-dev llvm-19-dev)
 

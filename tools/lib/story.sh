@@ -21,7 +21,7 @@ prepare_story() {
     check_disk
     local wanted
     mapfile -t wanted < <(run_packages)
-    need_packages "${build_packages[@]}" "${wanted[@]}" python3 python3-yaml "$@"
+    need_packages "${dev_packages[@]}" "${wanted[@]}" python3 python3-yaml "$@"
     need_driver_user
     need_go
     need_kubectl

@@ -116,6 +116,16 @@ TEST_P(SimulatedDiskMoves, LoseNoData) {
 
 INSTANTIATE_TEST_SUITE_P(Shard, SimulatedDiskMoves, testing::Range(0U, shards));
 
+TEST(SimulatedDiskMove, LosesNoDataInAFewSeeds) {
+    Counts counts;
+    for (unsigned seed = 0; seed < 20; ++seed) {
+        Trial trial(layout_of(seed), seed);
+        move_one(trial);
+        tally(trial, seed, counts);
+    }
+    expect_each(counts, {"moved", "reverted"});
+}
+
 TEST(SimulatedDiskMove, OneSeedGivesOneTrace) {
     Trial first(layout_of(7), 7);
     Trial again(layout_of(7), 7);
