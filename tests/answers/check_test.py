@@ -187,7 +187,7 @@ class ClusterTest(Findings, SourceTest):
     def test_a_forbidden_kind_is_missing_input(self):
         for plural in ("events", "virtualmachineinstancemigrations"):
             with self.subTest(plural):
-                self.server.failing = {plural: 403}
+                self.server.failures = {plural: 403}
                 self.expect(3, [("missing-input",), ("protection-off",)])
 
     def test_agents_report_pressure_and_full_launchers(self):

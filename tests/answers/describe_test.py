@@ -332,7 +332,7 @@ class AggregatorTest(SourceTest):
         self.assertIn("cluster objects and the aggregator", run.stderr)
 
     def test_vms_works_through_the_aggregator_alone(self):
-        self.server.failing = {"nodes": 403, "virtualmachineinstances": 403}
+        self.server.failures = {"nodes": 403, "virtualmachineinstances": 403}
         for source in ([], ["--aggregator", "kube:"]):
             answer = self.answer("vms", *source, exit_code=0)
             self.assertEqual(

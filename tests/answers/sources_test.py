@@ -17,11 +17,6 @@ from harness import AnswerTest
 WHERE = "/namespaces/prod/virtualmachineinstances/web/where"
 
 
-class Server(ApiServer):
-    # check_test.py and describe_test.py set `failures` by this name.
-    failing = property(fset=lambda self, failures: setattr(self, "failures", failures))
-
-
 def placement(**verdicts):
     """The aggregator's response to `where`."""
     nodes = [
@@ -41,7 +36,7 @@ class SourceTest(AnswerTest):
         self.cluster.node("old", SKYLAKE)
         self.cluster.vm("web", "n1")["metadata"]["labels"] = {"app": "web"}
         self.add_vmi("vault", "db")
-        self.server = self.enterContext(Server(self.cluster.objects))
+        self.server = self.enterContext(ApiServer(self.cluster.objects))
         self.server.crd_status = 404
         self.use_context()
 
