@@ -3,7 +3,7 @@
 """The current agent holds and releases the preStop hooks of every earlier release. A pod keeps its hook for life.
 
 usage: prestop_hook_test.py BIN LAUNCHERS BED [unittest options]
-environment: PYTHONPATH includes tests/e2e
+environment: PYTHONPATH includes tests/e2e; SCOUT_COMPAT_RELEASES selects releases (see releases.py)
 """
 
 import base64

@@ -15,6 +15,9 @@
 #include "agent/evacuation/handover.h"
 #include "agent/evacuation/mark_times.h"
 #include "base/os/files.h"
+#include "base/text/described_json.h"
+#include "cluster/model/disk_move_record.h"
+#include "drain/progress.h"
 #include "drain/record.h"
 #include "libvirt_glue/adapter/host_fingerprint.h"
 #include "migration/policy/escalation.h"
@@ -129,6 +132,31 @@ void check_drain_records(const fs::path& file) {
     }
 }
 
+void check_checkpoints(const fs::path& file) {
+    const auto state = json::parse(read_file(file).value());
+    if (!state.as_object().contains("checkpoints")) {
+        return;  // 0.8.0 writes none.
+    }
+    for (const auto& node : state.at("checkpoints").as_object()) {
+        for (const auto& annotation : node.value().as_object()) {
+            const auto text = json::value_to<std::string>(annotation.value());
+            SCOPED_TRACE(text);
+            const auto read = described::parse<drain::Checkpoint>(text);
+            ASSERT_TRUE(read) << read.error().message;
+            expect_kept(json::parse(text), json::parse(drain::checkpoint_text(*read)));
+        }
+    }
+}
+
+void check_disk_move(const fs::path& file) {
+    const auto state = json::parse(read_file(file).value());
+    const auto text = json::value_to<std::string>(
+        state.at("vm").at("metadata").at("annotations").at("virt-scout.io/disk-move"));
+    const auto read = cluster::disk_move::parse_record(text);
+    ASSERT_TRUE(read) << read.error().message;
+    expect_kept(json::parse(text), json::parse(cluster::disk_move::record_text(*read)));
+}
+
 /// Checks the files in every release folder under `parent` and returns their number.
 int check_releases(const fs::path& parent) {
     int checked = 0;
@@ -149,6 +177,10 @@ int check_releases(const fs::path& parent) {
                 check_preflight_settings(entry.path());
             } else if (name.starts_with("drain-")) {
                 check_drain_records(entry.path());
+                check_checkpoints(entry.path());
+            } else if (name.starts_with("disk-move-")) {
+                check_drain_records(entry.path());
+                check_disk_move(entry.path());
             } else {
                 continue;
             }

@@ -4,6 +4,8 @@
 
 usage: record_cluster.py BIN LAUNCHERS BED FOLDER
 environment: PYTHONPATH includes tests/e2e
+
+FOLDER must already hold accept.yaml. Copy it from the previous release and add the new keys.
 """
 
 import shutil
@@ -18,7 +20,7 @@ import releases
 from make_fixtures import write_json
 from prestop_hook_test import start_vm_with_share
 from prestop_test import PreStopStory
-from stored_dump_test import answer
+from stored_dump_test import answer, check
 from stories import run_stories
 
 KUBEVIRT = "/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts/kubevirt"
@@ -69,9 +71,8 @@ class Recorder(PreStopStory):
         dump.write_text(dump.read_text().replace(f'"{socket.gethostname()}_', '"aggregator_'))
         questions = [each.format(self.space) for each in QUESTIONS]
         write_json(self.target / releases.DUMP_ANSWERS, {each: answer(self.bin, dump, each) for each in questions})
-        with (self.target / releases.CHECK_REPORT).open("w") as report:
-            subprocess.run([self.bin / "scoutctl", "check", "--from", dump.name, "-o", "json"], cwd=self.target, stdout=report,
-                           check=False)
+        for report, flags in ((releases.CHECK_REPORT, ()), (releases.ACCEPT_REPORT, ("--accept", releases.ACCEPT))):
+            (self.target / report).write_text(check(self.bin, self.target, *flags).stdout)
 
     def test_3_handover(self):
         self.assertEqual(self.stop("n1"), 0)

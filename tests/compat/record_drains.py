@@ -10,17 +10,15 @@ A webhook sees each write to a Node while scoutctl waits for it, so no phase is 
 
 import base64
 import json
-import re
 import sys
 import threading
 from http.server import ThreadingHTTPServer
 from pathlib import Path
 
 import releases
-import yaml
 from cluster import moves
 from drain_cluster import ENDED_PID, EXEC, MACHINE, DrainCluster, cluster_with, record_text
-from drain_runs import RECORD
+from drain_runs import CHECKPOINT, RECORD, documented_role
 from make_fixtures import write_json
 from played_kubevirt import VirtApiHandler
 from real_drains import NODES, SPACE
@@ -33,34 +31,45 @@ UPGRADE = ("drain", "--all", "-l", "kubernetes.io/os=linux", "--yes", "--stop-un
 
 def anonymous(text):
     """Replaces the values that identify this machine, and keeps every other byte."""
-    record = json.loads(text)
-    assert record_text(record) == text, text
-    if holder := record.get("holder"):
-        holder |= {"host": "workstation", "machine": MACHINE, "pid": ENDED_PID}
-    if command := record.get("command"):
-        command |= {"machine": MACHINE, "pid": command["pid"] and ENDED_PID + 1}
-    return record_text(record)
+    stored = json.loads(text)
+    assert record_text(stored) == text, text
+    # A checkpoint holds copies of records.
+    for record in (stored, *(each["record"] for each in stored.get("records", []))):
+        if holder := record.get("holder"):
+            holder |= {"host": "workstation", "machine": MACHINE, "pid": ENDED_PID}
+        if command := record.get("command"):
+            command |= {"machine": MACHINE, "pid": command["pid"] and ENDED_PID + 1}
+    return record_text(stored)
+
+
+def checkpoints_of(node):
+    annotations = node["metadata"].get("annotations", {})
+    return {key: anonymous(text) for key, text in annotations.items() if key.startswith(CHECKPOINT)}
 
 
 def record_of(state, node):
     return json.loads(state["records"].get(node, "{}"))
 
 
-class NodeWebhook(VirtApiHandler):
+class WriteWebhook(VirtApiHandler):
     def do_POST(self):
         review = json.loads(self.body())
         request = review.pop("request")
-        self.server.on_write(request["object"])
+        if not request["dryRun"]:
+            self.server.on_write(request["object"])
         self.answer(200, review | {"response": {"uid": request["uid"], "allowed": True}})
 
 
-class Recorder(DrainCluster):
+class WriteRecorder(DrainCluster):
+    """Adds the subclass's snapshot() to `history` at each update of the resource."""
+
     target = Path()
+    group = resource = ""
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.webhook = ThreadingHTTPServer(("127.0.0.1", 0), NodeWebhook)
+        cls.webhook = ThreadingHTTPServer(("127.0.0.1", 0), WriteWebhook)
         cls.webhook.socket = cls.virt_api.socket.context.wrap_socket(cls.webhook.socket, server_side=True)
         threading.Thread(target=cls.webhook.serve_forever, daemon=True).start()
         cls.addClassCleanup(cls.webhook.server_close)
@@ -71,22 +80,35 @@ class Recorder(DrainCluster):
                 "name": "recorder.example.org", "admissionReviewVersions": ["v1"], "sideEffects": "None",
                 "clientConfig": {"url": f"https://127.0.0.1:{cls.webhook.server_port}/",
                                  "caBundle": base64.b64encode((cls.state / "bed/ca.crt").read_bytes()).decode()},
-                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"],
-                           "resources": ["nodes"]}]}]})
+                "rules": [{"apiGroups": [cls.group], "apiVersions": ["v1"], "operations": ["UPDATE"],
+                           "resources": [cls.resource]}]}]})
 
     def setUp(self):
-        self.history, self.succeeded = [], []
-        self.webhook.on_write = lambda node: self.history.append(self.snapshot(node))
+        self.history = []
+        self.webhook.on_write = lambda written: self.history.append(self.snapshot(written))
 
-    def snapshot(self, *written):
-        """What a kill of scoutctl leaves, once these Nodes are stored."""
+    def node_state(self, *written):
         nodes = self.items(NODES) | {each["metadata"]["name"]: each for each in written}
         return {
             "records": {name: anonymous(text) for name, node in nodes.items()
                         if (text := node["metadata"].get("annotations", {}).get(RECORD))},
+            "checkpoints": {name: found for name, node in nodes.items() if (found := checkpoints_of(node))},
+            "ids": self.ids(),
             "cordoned": [name for name, node in nodes.items() if node["spec"].get("unschedulable")],
+            "running": self.places()}
+
+
+class Recorder(WriteRecorder):
+    resource = "nodes"
+
+    def setUp(self):
+        super().setUp()
+        self.succeeded = []
+
+    def snapshot(self, *written):
+        """What a kill of scoutctl leaves, once these Nodes are stored."""
+        return self.node_state(*written) | {
             "upgraded": list(self.succeeded),
-            "running": self.places(),
             "migrations": [{key: each[key] for key in ("apiVersion", "kind", "spec")}
                            | {"metadata": {key: each["metadata"][key] for key in ("name", "annotations")}}
                            for each in self.items(moves(SPACE)).values()
@@ -114,15 +136,15 @@ class Recorder(DrainCluster):
         write_json(self.target / releases.DRAIN_STATE.replace("*", name), {"commands": commands} | state)
 
     def test_roles(self):
-        pages = "".join((releases.ROOT / "docs/reference" / page).read_text() for page in ("scoutctl.md", "drain.md"))
-        roles = {each["metadata"]["name"]: each for block in re.findall(r"```yaml\n(.*?)```", pages, re.DOTALL)
-                 for each in yaml.safe_load_all(block) if each.get("kind") == "ClusterRole"}
-        write_json(self.target / releases.ROLES, [roles["scoutctl-reader"], roles["scoutctl-drainer"]])
+        pages = {"scoutctl.md": "reader", "drain.md": "drainer", "disk-moves.md": "disk-mover"}
+        roles = [documented_role(page, f"scoutctl-{name}") for page, name in pages.items()]
+        write_json(self.target / releases.ROLES, roles)
 
     def test_single_drain(self):
         with self.playing(cluster_with({})):
             self.save("single-draining", self.run_with_migration(DRAIN), DRAIN, UNDRAIN)
-            self.save("single-waiting", self.first("a", "waiting", mayStop=True), DRAIN, UNDRAIN)
+            self.save("single-waiting", self.first("a", "waiting"), DRAIN, UNDRAIN)
+            self.save("single-accepted", self.first("a", "draining", mayStop=True), DRAIN, UNDRAIN)
             self.save("single-draining-before-stop", self.first("a", "draining", stopped=True), DRAIN, UNDRAIN)
             self.save("single-drained", self.snapshot(), UNDRAIN)
             self.scoutctl(*UNDRAIN)
@@ -143,7 +165,8 @@ class Recorder(DrainCluster):
             self.save("upgrade-drained-command-failed", self.snapshot(), UPGRADE)
             self.scoutctl(*UPGRADE)
             for name, state in {
-                "waiting": self.first("a", "waiting", mayStop=True),
+                "waiting": self.first("a", "waiting"),
+                "accepted": next(each for each in self.history if each["checkpoints"]),
                 "drained": self.first("a", "drained"),
                 "upgraded": self.first("b", "upgraded", stopped=True),
                 "upgraded-uncordoned": self.first("a", "upgraded", stopped=True, cordoned=False),

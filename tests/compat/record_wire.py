@@ -6,7 +6,8 @@ usage: record_wire.py RELEASE LAUNCHERS BED FOLDER
 environment: PYTHONPATH includes tests/e2e
 
 RELEASE is a folder from build_release. FOLDER gets the recordings and the release's schema. Copy wire-accepts.json from
-the previous release, and correct it where the new release accepts more or less.
+the previous release, and correct it where the new release accepts more or less. Run record_listener.py first: the
+agent gets its packets.
 """
 
 import sys
@@ -16,12 +17,18 @@ import releases
 import wire
 from stories import LONGER_THAN_ANY, PLUGIN, TAKES, run_stories
 from wire import AGENT, AGGREGATOR, kind
-from wire_cluster import NODE, WireCluster
+from wire_cluster import NODE, WireCluster, listener_packets
 
 # Every recording has these kinds.
 KINDS = {"hello", "full", "delta", "heartbeat", "signing_request", "evacuations", "evacuation_order", "pressure",
          "moves", "welcome", "certificate", "evacuation_rules", "evacuation_facts", "evacuation_result",
-         "launcher_standings"}
+         "launcher_standings", "domain_events"}
+
+
+def without_folder(messages, folder):
+    """Replaces the temporary folder's path with one of the same length, which keeps the encoding valid."""
+    path = bytes(folder)
+    return [(sender, data.replace(path, b"/node".ljust(len(path), b"_"))) for sender, data in messages]
 
 
 class Recorder(WireCluster):
@@ -63,10 +70,14 @@ class Recorder(WireCluster):
         self.until(lambda: any(kind(each) == "delta" and each.delta.removed for each in self.parsed()))
         self.until(lambda: {kind(each) for each in self.parsed()} >= KINDS | set(more_kinds))
         self.assertEqual(len(self.listener.streams), 1)
-        wire.write_recording(self.target / name, self.schema, list(self.messages))
+        wire.write_recording(self.target / name, self.schema, without_folder(list(self.messages), self.state))
 
     def test_1_a_vm_migrates(self):
         self.vm(**{TAKES: "8"})
+        (pod_uid,) = self.read()["status"]["activePods"]
+        send = self.connect_as_listener(pod_uid)
+        for packet in listener_packets(self.target):
+            send(packet)
         self.tell("mark")
         self.assertEqual(self.end_of()["event"], "moved")
         self.save(releases.WIRE_MIGRATED, "want_profile", "profile")

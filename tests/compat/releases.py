@@ -3,6 +3,8 @@
 
 There are two sets of release folders: `own` are the fixtures beside this file, and `released` are the files kept from
 the published releases, in $SCOUT_TEST_DATA/../released.
+
+SCOUT_COMPAT_RELEASES limits `own` to a comma-separated list of versions, in which `latest` stands for the newest.
 """
 
 import os
@@ -34,12 +36,17 @@ DUMP = "dump.json"  # stored_dump_test.py, like the next two
 DUMP_ANSWERS = "dump-answers.json"
 CHECK_REPORT = "check-report.json"
 DRAIN_STATE = "drain-*.json"  # stored_drains_test.py, readers_test.cpp
-ROLES = "roles.json"  # stored_drains_test.py
+ROLES = "roles.json"  # stored_drains_test.py, stored_disk_moves_test.py
+DISK_MOVE = "disk-move-*.json"  # stored_disk_moves_test.py, readers_test.cpp
+ACCEPT = "accept.yaml"  # stored_dump_test.py, like the next one
+ACCEPT_REPORT = "accept-report.json"
+LISTENER_MESSAGES = "listener-messages.jsonl"  # wire_test.py
 # The patterns by the first release that has them.
 INTRODUCED = {
     (0, 6, 0): (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST, *WIRE),
     (0, 7, 0): (HANDOVER, PRESTOP_HOOKS, DUMP, DUMP_ANSWERS),
     (0, 8, 0): (CHECK_REPORT, DRAIN_STATE, ROLES),
+    (0, 9, 0): (DISK_MOVE, ACCEPT, ACCEPT_REPORT, LISTENER_MESSAGES),
 }
 STORED = tuple(pattern for patterns in INTRODUCED.values() for pattern in patterns)
 
@@ -70,7 +77,17 @@ def release_folders(which):
     folders = sorted(path for path in parent.glob("*") if path.is_dir() and path.name not in ("inputs", "__pycache__"))
     if not folders:
         sys.exit(f"expected release folders in {parent}, found none")
-    return folders
+    return selected(folders) if which == "own" else folders
+
+
+def selected(folders):
+    if not (wanted := os.environ.get("SCOUT_COMPAT_RELEASES")):
+        return folders
+    known = {folder.name: folder for folder in folders} | {"latest": max(folders, key=version)}
+    names = set(wanted.split(","))
+    if not names <= known.keys():
+        sys.exit(f"expected some of {','.join(known)} in SCOUT_COMPAT_RELEASES, found {wanted}")
+    return sorted({known[name] for name in names}, key=version)
 
 
 def files(folders, *patterns):

@@ -3,71 +3,37 @@
 """The current scoutctl finishes each drain that a release began, with that release's command line and rights.
 
 usage: stored_drains_test.py BIN LAUNCHERS BED [unittest options]
-environment: PYTHONPATH includes tests/e2e
+environment: PYTHONPATH includes tests/e2e; SCOUT_COMPAT_RELEASES selects releases (see releases.py)
 """
 
 import contextlib
-import hashlib
-import json
-import os
 import subprocess
-from pathlib import Path
 
 import releases
-from cluster import SPACE as ACCOUNT_NAMESPACE
 from cluster import moves
-from drain_cluster import HOMES, MACHINE, NODE_NAMES, DrainCluster, cluster_with, record_text
-from drain_runs import RECORD
-from real_drains import NODES, SPACE, VMS
+from drain_cluster import HOMES, MACHINE, NODE_NAMES, DrainCluster, cluster_with, read_state
+from real_drains import SPACE
 from stories import run_stories
 
 FOLDERS = releases.release_folders("own")
-RBAC = "/apis/rbac.authorization.k8s.io/v1"
-
-
-def this_machine():
-    """The digest that 0.8.0 writes here. The hold of an ended process on the same machine expires at once."""
-    identity = Path("/proc/sys/kernel/random/boot_id").read_text() + os.readlink("/proc/self/ns/pid")
-    return hashlib.sha256(identity.encode()).hexdigest()[:16]
-
-
-def read_state(file):
-    state = json.loads(file.read_text().replace(MACHINE, this_machine()))
-    return state | {"records": {node: json.loads(text) for node, text in state["records"].items()}}
 
 
 class StoredDrainsTest(DrainCluster):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.api.make("/api/v1/namespaces", {"metadata": {"name": ACCOUNT_NAMESPACE}})
-        cls.accounts = {file.parent: cls.account_with(file) for file in releases.files(FOLDERS, releases.ROLES)}
         # The test also passes with the release's own scoutctl, which shows that it restores the states correctly.
         cls.can_settle = b"--settle" in subprocess.check_output([cls.bin / "scoutctl", "drain", "--help"])
 
-    @classmethod
-    def account_with(cls, roles):
-        """Returns a kubeconfig whose user has only the roles in that file."""
-        name = f"release-{roles.parent.name}"
-        named = {"metadata": {"name": name}}
-        rules = [rule for role in json.loads(roles.read_text()) for rule in role["rules"]]
-        cls.api.make(f"/api/v1/namespaces/{ACCOUNT_NAMESPACE}/serviceaccounts", named)
-        cls.api.make(f"{RBAC}/clusterroles", named | {"rules": rules})
-        cls.api.make(f"{RBAC}/clusterrolebindings", named | {
-            "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": ACCOUNT_NAMESPACE}],
-            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": name}})
-        return cls.kubeconfig_of(name, name)
-
-    def for_each_state(self, pattern, check):
-        files = releases.files(FOLDERS, releases.DRAIN_STATE.replace("*", pattern))
+    def for_each_state(self, pattern, check, in_0_8=""):
+        patterns = {folder: in_0_8 if in_0_8 and folder.name == "0.8.0" else pattern for folder in FOLDERS}
+        files = [file for folder, name in patterns.items()
+                 for file in releases.files([folder], releases.DRAIN_STATE.replace("*", name))]
         self.assertTrue(files)
         for file in files:
             with self.subTest(releases.label(file)):
-                self.release_account = self.accounts[file.parent]
+                self.release_account = self.account_of(file.parent, "reader", "drainer")
                 check(read_state(file))
-
-    def write_record(self, node, record):
-        self.api.merge(f"{NODES}/{node}", {"metadata": {"annotations": {RECORD: record_text(record)}}})
 
     @contextlib.contextmanager
     def restored(self, state, cluster=None):
@@ -76,13 +42,7 @@ class StoredDrainsTest(DrainCluster):
             for vm in HOMES.keys() - state["running"].keys():
                 kubevirt.request("stop", vm)
             self.until(kubevirt.is_idle)
-            for node in state["cordoned"]:
-                self.api.merge(f"{NODES}/{node}", {"spec": {"unschedulable": True}})
-            uids = {f"{SPACE}/{name}": vm["metadata"]["uid"] for name, vm in self.items(VMS).items()}
-            for node, record in state["records"].items():
-                for each in record.get("stopped", []):
-                    each["uid"] = uids[each["vm"]]
-                self.write_record(node, record)
+            self.restore_nodes(self.with_current_ids(state))
             kubevirt.held = True
             for migration in state["migrations"]:
                 self.api.make(moves(SPACE), migration)
@@ -98,8 +58,8 @@ class StoredDrainsTest(DrainCluster):
         self.expect_end(run, code)
 
     def finish_upgrade(self, state, *flags):
-        # A record of 0.8.0 has no boot ID, so nothing shows that its node has rebooted.
-        if self.can_settle and any(each["phase"] == "upgraded" or "command" in each
+        # Nothing shows a reboot after an interrupted command, or in a record of 0.8.0, which has no boot ID.
+        if self.can_settle and any("command" in each or (each["phase"] == "upgraded" and "attempt" not in each)
                                    for each in state["records"].values()):
             flags += ("--settle", "1s")
         self.resume(*state["commands"][0], *flags)
@@ -128,6 +88,14 @@ class StoredDrainsTest(DrainCluster):
 
         self.for_each_state("upgrade-*", check)
 
+    def test_an_upgrade_is_finished_from_its_checkpoint_alone(self):
+        def check(state):
+            if state["checkpoints"]:
+                with self.restored(state | {"records": {}}):
+                    self.finish_upgrade(state)
+
+        self.for_each_state("upgrade-drained-command-failed", check)
+
     def test_only_the_vms_of_the_accepted_plan_are_stopped(self):
         def check(state):
             cluster = cluster_with(state["running"])
@@ -136,7 +104,8 @@ class StoredDrainsTest(DrainCluster):
                 self.resume(*state["commands"][0], code=1)
                 self.assertNotIn("web", kubevirt.stops)
 
-        self.for_each_state("*-waiting", check)
+        # 0.8.0 stores the accepted plan before its first cordon.
+        self.for_each_state("*-accepted", check, in_0_8="*-waiting")
 
     def test_a_command_on_another_machine_must_have_ended(self):
         def check(state):

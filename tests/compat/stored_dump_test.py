@@ -42,6 +42,14 @@ def answer(programs, dump, question):
             "unknownChecks": [each["check"] for each in findings if each["status"] == "unknown"]}
 
 
+def check(programs, folder, *flags):
+    """Runs in the release's folder, because a report names its input files."""
+    done = subprocess.run([programs.resolve() / "scoutctl", "check", "--from", releases.DUMP, *flags, "-o", "json"],
+                          cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+    assert done.stdout, f"scoutctl check {flags}: {done.stderr}"
+    return done
+
+
 class StoredDumpTest(unittest.TestCase):
     bin = Path()
 
@@ -62,17 +70,29 @@ class StoredDumpTest(unittest.TestCase):
                     releases.assert_kept(stored, current)
 
     def test_a_stored_report_differs_only_by_what_its_release_missed(self):
-        reports = releases.files(releases.release_folders("own"), releases.CHECK_REPORT)
+        reports = releases.files(releases.release_folders("own"), releases.CHECK_REPORT, releases.ACCEPT_REPORT)
         self.assertTrue(reports)
         for report in reports:
             dump = report.with_name(releases.DUMP)
-            done = subprocess.run([self.bin / "scoutctl", "check", "--from", dump, "--compare", report, "-o", "json"],
-                                  capture_output=True, text=True, timeout=120, check=False)
+            flags = ("--accept", releases.ACCEPT) if report.name == releases.ACCEPT_REPORT else ()
+            done = check(self.bin, report.parent, "--compare", report, *flags)
             self.assertEqual(done.returncode, 0, done.stderr)
             changes = json.loads(done.stdout)["comparison"]
             missed = MISSED.get((releases.label(dump), "check"), {})
             self.assertEqual({each["cause"] for each in changes["added"]}, set(missed.values()))
             self.assertEqual(changes["resolved"] + changes["unconfirmed"], [])
+
+    def test_an_accept_file_accepts_the_same_findings(self):
+        def entries(report, key):
+            return [{name: value for name, value in each.items() if name != "text"} for each in report[key]]
+
+        for file in releases.files(releases.release_folders("own"), releases.ACCEPT):
+            stored = json.loads(file.with_name(releases.ACCEPT_REPORT).read_text())
+            current = json.loads(check(self.bin, file.parent, "--accept", file.name).stdout)
+            for key in ("accepted", "unusedAccepts"):
+                with self.subTest(f"{releases.label(file)}: {key}"):
+                    self.assertTrue(stored[key])
+                    releases.assert_kept(entries(stored, key), current[key])
 
 
 if __name__ == "__main__":

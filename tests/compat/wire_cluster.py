@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster in which wire messages are recorded and replayed. Its agent has a profile and a kubelet's thresholds."""
 
+import json
 import shutil
+import socket
+import time
 
-from releases import ROOT
+from releases import LISTENER_MESSAGES, ROOT
 from stored_files_test import write_host
 from stories import StoryTest
 
@@ -17,6 +20,10 @@ evictionSoftGracePeriod: {memory.available: 30s}
 evictionMaxPodGracePeriod: 300
 shutdownGracePeriod: 300s
 """
+
+
+def listener_packets(release):
+    return [json.loads(line) for line in (release / LISTENER_MESSAGES).read_text().splitlines()]
 
 
 class WireCluster(StoryTest):
@@ -56,6 +63,18 @@ class WireCluster(StoryTest):
             }
         kept = [each for each in super().arguments_of(kind, name) if each.partition("=")[0] not in changed]
         return kept + [f"{flag}={value}" for flag, value in changed.items()]
+
+    def connect_as_listener(self, pod_uid):
+        """Returns a function that sends a recorded packet to the agent. An event gets this pod and the current time."""
+        connection = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
+        connection.connect(str(self.disks / NODE / "events.sock"))
+
+        def send(packet):
+            if event := packet.get("event"):
+                packet = packet | {"event": event | {"podUid": pod_uid, "atMs": int(time.time() * 1000)}}
+            connection.send(json.dumps(packet).encode())
+
+        return send
 
     def ca(self):
         return self.api.get("/api/v1/namespaces/virt-scout/configmaps/virt-scout-ca")["data"]["ca.crt"]

@@ -4,7 +4,7 @@
 release accepts, and skip what the next one may add.
 
 usage: wire_test.py BIN LAUNCHERS BED [unittest options]
-environment: PYTHONPATH includes tests/e2e
+environment: PYTHONPATH includes tests/e2e; the newest release in SCOUT_COMPAT_RELEASES is tested (see releases.py)
 """
 
 import hashlib
@@ -12,20 +12,23 @@ import json
 import re
 import subprocess
 import threading
+import time
 import unittest
 import urllib.request
 
 import releases
 import wire
+from cluster import moves
 from daemons import CAN
 from releases import ROOT
 from stories import LONGER_THAN_ANY, TAKES, run_stories
 from wire import AGENT, AGGREGATOR, kind
-from wire_cluster import NODE, WireCluster
+from wire_cluster import NODE, WireCluster, listener_packets
 
 RELEASE = max(releases.release_folders("own"), key=releases.version)
 SCHEMA = wire.Schema.of_release(RELEASE)
 ACCEPTS = json.loads((RELEASE / releases.WIRE_ACCEPTS).read_text())
+HAS_LISTENER = releases.LISTENER_MESSAGES in releases.required(RELEASE)
 UNKNOWN_FIELD = b"\xfa\x3f\x03new"  # field 1023; alone, it is a message of an unknown kind
 GRACE = 600  # seconds
 
@@ -39,6 +42,11 @@ def rule(table, field):
     return ACCEPTS[table].get(short_name(field), ACCEPTS[table].get(field.name))
 
 
+def holds_messages(field):
+    """Iterating over a map gives its keys."""
+    return field.message_type and not field.message_type.GetOptions().map_entry
+
+
 def violations(message):
     """Lists what the release would refuse or misread in a message that was parsed with its schema."""
     for field, content in message.ListFields():
@@ -47,7 +55,7 @@ def violations(message):
         if len(values) > (rule("maxEntries", field) or len(values)):
             yield f"{name} has {len(values)} entries"
         for value in values:
-            if field.message_type:
+            if holds_messages(field):
                 yield from violations(value)
             elif field.enum_type and value not in field.enum_type.values_by_number or words and value not in words:
                 yield f"{name} is {value}"
@@ -60,7 +68,7 @@ def replace_texts(message, texts):
     def walk(part):
         for field, content in part.ListFields():
             repeated = field.label == field.LABEL_REPEATED
-            if field.message_type:
+            if holds_messages(field):
                 for each in content if repeated else [content]:
                     walk(each)
             elif field.type == field.TYPE_STRING and not repeated and content in texts:
@@ -77,6 +85,10 @@ def of_kind(messages, wanted):
 
 def states(messages):
     return [line.state for each in of_kind(messages, "evacuations") for line in each.evacuations]
+
+
+def domain_events(messages):
+    return [event for each in of_kind(messages, "domain_events") for event in each.events]
 
 
 class SchemaTest(unittest.TestCase):
@@ -204,6 +216,8 @@ class OldAgentTest(ReplayTest):
                 if kind(message) in ("welcome", "want_profile", "certificate", "evacuation_facts"):
                     self.wait_for(kind(message))
                 continue
+            for event in domain_events([message]):
+                event.unix_ms = int(time.time() * 1000)
             if "moved" in states([message]):
                 self.event("vm", "moved")
             if kind(message) == "moves" or "given-up" in states([message]):
@@ -228,6 +242,8 @@ class OldAgentTest(ReplayTest):
         self.replay(recording)
         self.assertEqual(len(self.moves()), 1)
         self.until(lambda: "EvacuationBegan" in self.reasons())
+        if HAS_LISTENER:
+            self.until(lambda: self.reasons() >= {"GuestRebooted", "GuestWatchdogFired", "DiskIOError", "GuestCrashed"})
         sent = [message for sender, message in recording if sender == AGENT]
         self.until(lambda: self.node().get("digest") == of_kind(sent, "profile")[0].digest)
         self.assertEqual(self.node()["facts"]["microcode"], "0x2007108")
@@ -361,6 +377,37 @@ class OldAggregatorTest(ReplayTest):
         self.send(message(want_full={}))
         self.until(lambda: len(of_kind(self.received(), "full")) == 2)
         self.assertEqual(len(self.listener.streams), 1)
+
+    @unittest.skipUnless(HAS_LISTENER, "the release has no listener")
+    def test_3_the_listeners_packets_are_reported_as_by_the_release(self):
+        recording = [each for _, each in self.load(releases.WIRE_MIGRATED, **{TAKES: LONGER_THAN_ANY})]
+        self.send(next(each for each in recording if kind(each) == "welcome"))
+        self.api.make(moves(self.space), {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigration",
+                                          "metadata": {"name": "copy"}, "spec": {"vmiName": "vm"}})
+        self.event("vm", "move-started")
+        send, packets = self.connect_as_listener(self.pod["uid"]), listener_packets(RELEASE)
+        for packet in packets:
+            send(packet)
+
+        health = of_kind(recording, "domain_events")[-1]
+        self.wait_for("domain_events", lambda each: (each.listener_state, dict(each.launchers), each.gaps)
+                      == ("listening", dict(health.launchers), health.gaps))
+        stored, current = domain_events(recording), domain_events(self.received())
+        for event in stored + current:
+            event.ClearField("unix_ms")
+            event.DiscardUnknownFields()
+        self.assertTrue(stored)
+        self.assertEqual(current, stored)
+
+        progress = next(each for each in packets if each.get("event", {}).get("kind") == "copy-progress")
+
+        def reported_progress():
+            send(progress)  # It expires unless it is repeated.
+            return [(job.disk_copied_bytes, job.disk_total_bytes)
+                    for each in of_kind(self.received(), "moves") for job in each.jobs]
+
+        self.until(lambda: (progress["event"]["copiedBytes"], progress["event"]["totalBytes"]) in reported_progress())
+        self.expect_all_accepted()
 
 
 if __name__ == "__main__":

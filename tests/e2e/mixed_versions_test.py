@@ -10,7 +10,9 @@ import json
 import os
 import re
 import shutil
+import socket
 import subprocess
+import time
 from pathlib import Path
 
 import yaml
@@ -122,6 +124,17 @@ class MixedTest(TwoReplicasTest):
         self.assertEqual(self.end_of()["event"], "guest-stopped")
         self.assertEqual(len(self.told("vm", "move-started")), 1)
 
+    def expect_domain_event_recorded(self, node):
+        """The test plays the node's listener."""
+        self.vm(node=node)
+        (pod,) = self.read()["status"]["activePods"]
+        event = {"podUid": pod, "atMs": int(time.time() * 1000), "kind": "io-error", "disk": "ua-root"}
+        listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
+        listener.connect(str(self.disks / node / "events.sock"))
+        listener.send(json.dumps({"event": event}).encode())
+        self.until(lambda: any(each["reason"] == "DiskIOError" and "disk root" in each["message"]
+                               for each in self.api.get(f"/api/v1/namespaces/{self.space}/events")["items"]))
+
 
 class OldAgentsTest(MixedTest):
     """The aggregators are upgraded, and the agents are not."""
@@ -174,7 +187,10 @@ class OldAgentsTest(MixedTest):
         rates = {each["vmiUid"]: each["bytesPerSecond"] for each in node["guests"]}
         self.assertEqual(rates[self.read()["metadata"]["uid"]], 300 * 2**20)
 
-    def test_7_without_the_plugin_old_and_upgraded_agents_hold_the_hook(self):
+    def test_7_an_old_agent_reports_domain_events(self):
+        self.expect_domain_event_recorded("n1")
+
+    def test_8_without_the_plugin_old_and_upgraded_agents_hold_the_hook(self):
         self.set_gates()
         self.wait_for_reason("PreStopHook")
         self.vm(**{TAKES: "6"})
@@ -208,6 +224,10 @@ class OldLeaderTest(MixedTest):
         self.assertEqual(self.protection(), ("protected", "prestop"))
         self.tell("evict", "vm", "60")
         self.expect_migrated()
+        self.assertEqual(self.leader(), "first")
+
+    def test_4_the_old_leader_records_domain_events(self):
+        self.expect_domain_event_recorded("n1")
         self.assertEqual(self.leader(), "first")
 
 
