@@ -47,12 +47,18 @@ need_tidy_plugin() {
 # tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
 # if they passed before, in any clone, and nothing that the check reads has changed.
 tidy_files() {
-    local key work settings file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
+    local key work settings file option options=("--load=$PWD/build/tidy/own_code.so") filter
+    local headers=$PWD/build/dev/CMakeFiles/scout_test_grpc_headers.dir/cmake_pch.hxx.pch
     key=$(sha256sum "$@" | sha256sum | cut -c 1-16)
     work=$PWD/build/tidy/runs/$key
     mkdir -p "$cache/tidy" build/tidy/runs
     settings=$(declare -f tidy_files; grep -F -- "-c $PWD/$1" build/tidy/compile_commands.json;
         find "${1%%/*}" -name .clang-tidy -exec cat {} +)
+    # The precompiled library headers halve the time. They contain the header in cmake/.
+    if [[ -f $headers && $1 != cmake/* ]]; then
+        options+=(--extra-arg=-include-pch "--extra-arg=$headers")
+        settings+=$(<"$headers.sum")
+    fi
     echo "${settings//"$PWD/"/}" | sed 's/ -I[^ ]*//g; s/ -DSCOUT_SOURCE_ROOT[^ ]*//' >"$work.settings"
     sha256sum --check --status "$cache/tidy/$key" 2>/dev/null && return
     : >"$work.read"
@@ -100,6 +106,7 @@ number_steps() {
 lint_cpp() {
     local groups
     build tidy scout_proto_sources || return
+    build dev scout_test_grpc_headers -- -DBUILD_TESTING=ON -DSCOUT_BENCH=OFF || return
     need_tidy_plugin || return
     export cache
     export -f tidy_files
@@ -209,12 +216,12 @@ check_changes_with_gcc() {
 
 # All static checks, the cheapest first.
 check_sources() {
-    begin "format"
+    begin "format" 30
     check_format
-    begin "linters, on files added since 0.6.0"
+    begin "linters, on files added since 0.6.0" 90
     lint_new_files
-    begin "GCC, on changed files"
+    begin "GCC, on changed files" 90
     check_changes_with_gcc
-    begin "clang-tidy, on files added since 0.6.0"
+    begin "clang-tidy, on files added since 0.6.0" 420
     tidy_new_files
 }

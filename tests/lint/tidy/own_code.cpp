@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <memory>
+#include <string>
 #include <vector>
 
-#include <clang-tidy/ClangTidyCheck.h>
-#include <clang-tidy/ClangTidyModule.h>
-#include <clang-tidy/ClangTidyModuleRegistry.h>
+#include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
-#include <clang/ASTMatchers/ASTMatchers.h>
 #include <clang/Basic/SourceManager.h>
+#include <clang/Frontend/FrontendPluginRegistry.h>
 
 /// A plugin of clang-tidy 19 (tools/lib/lint.sh builds it). Each check of that version walks
 /// over all headers of the system, and what it finds there is thrown away afterwards: more than
@@ -14,39 +14,39 @@
 namespace scout {
 namespace {
 
-using clang::ast_matchers::MatchFinder;
-
-/// Finds nothing. The walk begins at the whole unit: from there on it goes by what is set here.
-class OwnCodeCheck : public clang::tidy::ClangTidyCheck {
+class OwnCodeConsumer : public clang::ASTConsumer {
 public:
-    using ClangTidyCheck::ClangTidyCheck;
-
-    void registerMatchers(MatchFinder* finder) override {
-        finder->addMatcher(clang::ast_matchers::translationUnitDecl().bind("unit"), this);
-    }
-
-    void check(const MatchFinder::MatchResult& found) override {
-        const auto* unit = found.Nodes.getNodeAs<clang::TranslationUnitDecl>("unit");
+    void HandleTranslationUnit(clang::ASTContext& context) override {
         std::vector<clang::Decl*> own;
-        for (auto* declared : unit->decls()) {
+        // Precompiled headers have none of our code.
+        for (auto* declared : context.getTranslationUnitDecl()->noload_decls()) {
             const auto where = declared->getLocation();
-            if (where.isValid() && !found.SourceManager->isInSystemHeader(where)) {
+            if (where.isValid() && !context.getSourceManager().isInSystemHeader(where)) {
                 own.push_back(declared);
             }
         }
-        found.Context->setTraversalScope(own);
+        context.setTraversalScope(own);
     }
 };
 
-class OwnCodeModule : public clang::tidy::ClangTidyModule {
+/// Runs before all checks, because the naming checks walk the whole unit as soon as they start.
+class OwnCodeAction : public clang::PluginASTAction {
 public:
-    void addCheckFactories(clang::tidy::ClangTidyCheckFactories& factories) override {
-        factories.registerCheck<OwnCodeCheck>("scout-own-code");
+    std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance& /*compiler*/,
+                                                          llvm::StringRef /*file*/) override {
+        return std::make_unique<OwnCodeConsumer>();
     }
+
+    bool ParseArgs(const clang::CompilerInstance& /*compiler*/,
+                   const std::vector<std::string>& /*arguments*/) override {
+        return true;
+    }
+
+    ActionType getActionType() override { return AddBeforeMainAction; }
 };
 
-const clang::tidy::ClangTidyModuleRegistry::Add<OwnCodeModule> module{
-    "scout", "Leaves out the headers of the system."};
+const clang::FrontendPluginRegistry::Add<OwnCodeAction> plugin{
+    "scout-own-code", "Leaves out the headers of the system."};
 
 }  // namespace
 }  // namespace scout
