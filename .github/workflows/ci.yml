@@ -15,6 +15,13 @@ concurrency:
 
 jobs:
   gate:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {name: gate, command: .ci/run}
+          - {name: sanitizers, command: tools/test --sanitize}
     runs-on: ubuntu-latest
     timeout-minutes: 135
     container:
@@ -41,26 +48,26 @@ jobs:
         uses: actions/cache/restore@v4
         with:
           path: /cache
-          key: gate-${{ github.sha }}
-          restore-keys: gate-
-      - name: Run the gate
+          key: ${{ matrix.name }}-${{ github.sha }}
+          restore-keys: ${{ matrix.name }}-
+      - name: Run the tests
         # A limit on this step leaves time to save the cache.
         timeout-minutes: 120
         env:
           BEFORE: ${{ github.event.before }}
         run: |
           if git cat-file -e "$BEFORE" 2>/dev/null; then export SCOUT_BASE="$BEFORE"; fi
-          .ci/run
+          ${{ matrix.command }}
       - if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         uses: actions/cache/save@v4
         with:
           path: /cache
-          key: gate-${{ github.sha }}
+          key: ${{ matrix.name }}-${{ github.sha }}
       - if: ${{ failure() }}
         uses: actions/upload-artifact@v4
         with:
-          name: reports
+          name: reports-${{ matrix.name }}
           path: |
             build/*.log
-            build/asan/reports
+            build/*/reports
             build/asan/found
