@@ -41,7 +41,8 @@ scout_test(aggregator_evacuations GRPC
         evacuation/source_pod_admission_test.cpp evacuation/vmi_failure_admission_test.cpp
         pressure/launcher_standings_test.cpp pressure/pressure_events_test.cpp pressure/pressure_relief_test.cpp
         pressure/relief_recall_test.cpp
-    LINK scout::aggregator Boost::json)
+    LINK scout::aggregator Boost::json
+    CI HookKeeperTest)
 
 # Why launchers ended, and who wanted migrations.
 scout_test(aggregator_causes GRPC

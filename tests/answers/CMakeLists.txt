@@ -2,8 +2,8 @@
 # scoutctl's answers on dumps that are shaped like those of real clusters. Each *_test.py is one test.
 add_dependencies(unit_tests_answers scoutctl)
 
-# The page needs a browser.
-set(ci_suites page)
+# The page needs a browser. The others repeat commands on many variations of their input.
+set(ci_suites page absent_input advice agreement components dump_forms one_assessment outcome platform real_cluster sources)
 
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)
 foreach(script IN LISTS scripts)
@@ -12,6 +12,5 @@ foreach(script IN LISTS scripts)
     if(name IN_LIST ci_suites)
         set(tier ci)
     endif()
-    # These are the longest unit suites. COST starts them first, so that no core is idle at the end.
-    scout_entry(answers_${name} ${tier} unit COST 100 ENVIRONMENT "SCOUTCTL=${programs}/scoutctl" PYTHON ${script} -v)
+    scout_entry(answers_${name} ${tier} unit ENVIRONMENT "SCOUTCTL=${programs}/scoutctl" PYTHON ${script} -v)
 endforeach()

@@ -62,9 +62,14 @@ void check_handover(const fs::path& file) {
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->leader_heard, heard);
     const auto& rules = read->rules;
-    EXPECT_EQ(fmt::format("{} {} {} {:d} {:d} {} \"{}\"\n", heard_ms, rules.reserve.count(),
+    std::string pods;
+    for (const auto& [uid, pod] : read->pods) {
+        pods += fmt::format("{} {} {}\n", uid, pod.grace->count(),
+                            pod.launcher_grace.value_or(std::chrono::seconds{0}).count());
+    }
+    EXPECT_EQ(fmt::format("{} {} {} {:d} {:d} {} \"{}\"\n{}", heard_ms, rules.reserve.count(),
                           rules.patience.count(), rules.stamp, rules.cancellable,
-                          migration::to_string(rules.escalation), rules.eviction_strategy),
+                          migration::to_string(rules.escalation), rules.eviction_strategy, pods),
               text);
 }
 

@@ -164,6 +164,18 @@ class TwoReplicasTest(StoryTest):
         self.addCleanup(self.start_replica, name)
 
 
+class Loader(unittest.TestLoader):
+    """Leaves out the test that each argument `--except=CLASS.TEST` names, because another tier runs it."""
+
+    def __init__(self):
+        super().__init__()
+        self.excepted = [word for word in sys.argv if word.startswith("--except=")]
+        sys.argv[:] = [word for word in sys.argv if word not in self.excepted]
+
+    def getTestCaseNames(self, case):
+        return [name for name in super().getTestCaseNames(case) if f"--except={case.__name__}.{name}" not in self.excepted]
+
+
 def run_stories(usage, what="cluster", missing=""):
     """The stories of the file that is run, with its arguments; `missing` is what keeps them from being played."""
     if len(sys.argv) < 4:
@@ -178,6 +190,6 @@ def run_stories(usage, what="cluster", missing=""):
     if missing:
         unittest.skip(f"no {what}: {missing}")(unittest.TestCase)
     try:
-        unittest.main(verbosity=2)
+        unittest.main(verbosity=2, testLoader=Loader())
     except KeyboardInterrupt:
         sys.exit(130)

@@ -37,7 +37,7 @@ MAY_INCLUDE = {
     "aggregator": ANY_LIBRARY - {"libvirt_glue"},
     "cli": ANY_LIBRARY - {"libvirt_glue"},
 }
-NOT_PRODUCT = ("tests", "bench")
+NOT_PRODUCT = ("tests", "bench", "cmake")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
 
 
