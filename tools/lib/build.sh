@@ -4,6 +4,8 @@
 
 # A clone of the tree in another folder finds in the compiler cache what this one has compiled.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
+# ccache cannot rewrite a path with a space in a dependency file, so another clone would watch this one's sources.
+[[ $root != *" "* ]] || unset CCACHE_BASEDIR
 
 # with_huge_pages COMMAND…: compilers run faster with their heap in huge pages. Tests measure memory, so they get none.
 with_huge_pages() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 "$@"; }
