@@ -86,6 +86,9 @@ function(scout_use_headers target set)
     endif()
 endfunction()
 
+# The set that clang-tidy uses, if this build has one.
+add_custom_target(tidy_headers)
+
 # GCC 12 treats precompiled library code as ours, and its optimiser reports false warnings in it (bug 105651).
 if(SCOUT_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # These two settings let ccache find in one clone what was compiled in another.
@@ -100,5 +103,6 @@ if(SCOUT_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     if(BUILD_TESTING)
         scout_precompile(scout_test_headers scout_test_flags GTest::gmock)
         scout_precompile(scout_test_grpc_headers scout_test_flags GTest::gmock)
+        add_dependencies(tidy_headers scout_test_grpc_headers)
     endif()
 endif()

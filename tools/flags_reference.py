@@ -136,7 +136,7 @@ def render(page: Path, blocks: list[str]) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=Path, help="the folder of the programs, such as build/asan/bin")
+    parser.add_argument("folder", type=Path, help="the folder of the programs, such as build/dev/bin")
     parser.add_argument("--check", action="store_true", help="write nothing; exit with 1 if the page is out of date")
     arguments = parser.parse_args()
     try:

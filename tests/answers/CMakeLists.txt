@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # scoutctl's answers on dumps that are shaped like those of real clusters. Each *_test.py is one test.
-add_dependencies(unit_tests_answers scoutctl)
+add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
 
 # The page needs a browser. The others repeat commands on many variations of their input.
 set(ci_suites page absent_input advice agreement components dump_forms one_assessment outcome platform real_cluster sources)

@@ -175,6 +175,7 @@ class FleetTest(ClusterTest):
         return cls.api.make(f"{PODS}?dryRun=All", pod)["spec"]["affinity"]
 
     def test_2_first_launchers_start_where_the_level_is_high(self):
+        self.expect_levels(self.kinds)
         host_model = {"key": "node-labeller.kubevirt.io/obsolete-host-model", "operator": "DoesNotExist"}
         demand = {"key": LEVEL, "operator": "Gt", "values": ["49"]}
         demanded = launcher("try", [host_model, demand])["spec"]["affinity"]

@@ -106,7 +106,7 @@ number_steps() {
 lint_cpp() {
     local groups
     build tidy scout_proto_sources || return
-    build dev scout_test_grpc_headers -- -DBUILD_TESTING=ON -DSCOUT_BENCH=OFF || return
+    build dev tidy_headers -- -DBUILD_TESTING=ON -DSCOUT_BENCH=OFF || return
     need_tidy_plugin || return
     export cache
     export -f tidy_files
