@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How each platform upgrades its nodes, and what becomes of the VMs that it shuts down."""
 
+import shlex
 import unittest
 
 from cluster_builder import CASCADE_LAKE, DAY, Cluster, ago, set_condition
@@ -40,7 +41,7 @@ class ProcedureTest(AnswerTest):
         self.cluster.run(pod, node, DAY)
 
     def plan(self, words="--all", exit_code=0):
-        return self.answer("drain-plan", *words.split(), "--from", self.dump(self.cluster.objects), exit_code=exit_code)
+        return self.answer("drain-plan", *shlex.split(words), "--from", self.dump(self.cluster.objects), exit_code=exit_code)
 
     def findings(self, *words):
         report = self.answer("check", *words, "--from", self.dump(self.cluster.objects))
@@ -103,7 +104,7 @@ class BlockerTest(ProcedureTest):
         self.cluster.vm("app", "n2")
         self.assertEqual(set(causes(self.plan(exit_code=1)["blockers"])), {"disk"})
         host = SAMPLES / "intel-skylake.xml"
-        self.assertEqual(set(causes(self.plan(f"--all --after {host}", 1)["blockers"])), {"disk", "app"})
+        self.assertEqual(set(causes(self.plan(f"--all --after {shlex.quote(str(host))}", 1)["blockers"])), {"disk", "app"})
 
     def test_a_blocker_does_not_hide_a_risk(self):
         self.nodes(32, 13, 9)
@@ -276,7 +277,7 @@ class SurgeTest(ProcedureTest):
         self.crowd()
         dump = self.dump(self.cluster.objects)
         for words in ("--all --platform aws", "--all --surge -1", "--fail any --surge 1", "--all --max-unavailable 0"):
-            self.scoutctl("drain-plan", *words.split(), "--from", dump, exit_code=2)
+            self.scoutctl("drain-plan", *shlex.split(words), "--from", dump, exit_code=2)
         self.scoutctl("check", "--platform", "aws", "--from", dump, exit_code=2)
 
 
