@@ -9,6 +9,7 @@ import json
 import lzma
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import tarfile
@@ -102,7 +103,7 @@ class FormTest(AnswerTest):
             wanted = self.scoutctl(*question, "--from", plain, "-o", "json")
             found = self.scoutctl(*question, "--from", source, "-o", "json", stdin=stdin, exit_code=wanted.returncode)
             # Printed commands repeat the source, unless it cannot be read again.
-            again = "" if str(source).startswith(("-", "/dev/")) else f" --from {source}"
+            again = "" if str(source).startswith(("-", "/dev/")) else f" --from {shlex.quote(str(source))}"
             expected = wanted.stdout.replace(f" --from {plain}", again)
             self.assertEqual(json.loads(found.stdout), json.loads(expected))
             self.assertEqual(found.stderr.count("left out"), wanted.stderr.count("left out"), found.stderr)

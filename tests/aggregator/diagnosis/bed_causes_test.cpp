@@ -157,6 +157,8 @@ protected:
 };
 
 TEST_F(BedCausesTest, WhatItsNodeKilledIsToldOnTheVmiAndKeptAfterAllIsGone) {
+    // A pod that has ended before the aggregator first lists it gets no Event.
+    ASSERT_TRUE(run_until([this] { return !why(std::string{"pods/"} + pod).is_null(); }));
     set_status(kube::resources::pods(), pod,
                {{"phase", "Failed"},
                 {"reason", "Evicted"},
