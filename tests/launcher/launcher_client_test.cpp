@@ -163,8 +163,10 @@ TEST_F(LauncherClientTest, MayGoWhileACallIsUnderWay) {
     TaskScope scope(loop.get_executor());
     auto story = [&]() -> Task<> {
         scope.spawn("stuck", [&]() -> Task<> { static_cast<void>(co_await client->ping()); });
-        asio::steady_timer soon(loop, 50ms);
-        co_await soon.async_wait(as_result);
+        for (int i = 0; i < 400 && hanging.asked() == 0; ++i) {
+            asio::steady_timer soon(loop, 50ms);
+            co_await soon.async_wait(as_result);
+        }
         client.reset();
         co_await scope.close();
     };
