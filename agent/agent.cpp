@@ -328,10 +328,15 @@ void Agent::protect() {
         const auto* const pressure = known_pressure();
         return pressure ? pressure->soft_grace(pod_grace) : std::nullopt;
     };
+    const auto is_out_of_memory = [this] {
+        const auto* const pressure = known_pressure();
+        return pressure != nullptr && pressure->is_out_of_memory();
+    };
     Protection::Options options{.evacuations = {.node = options_.node_name,
                                                 .assumed = options_.assumed,
                                                 .kubelet_grace = kubelet_grace,
                                                 .soft_grace = soft_grace,
+                                                .is_out_of_memory = is_out_of_memory,
                                                 .hook = !options_.hook_socket.empty()},
                                 .hook_socket = options_.hook_socket,
                                 .state_dir = options_.prober.state_dir,

@@ -47,7 +47,7 @@ ClusterCore::ClusterCore(const asio::any_io_executor& loop, Transports transport
       event_port(client, {.instance = options.identity}),
       events(loop, event_port, clock, options.next_seed()),
       grace(objects.namespaces),
-      stop_hooks(live),
+      stop_hooks(objects, live),
       source_pods(objects, live, review_client, clock),
       vmi_failures(objects, live, clock) {}
 

@@ -30,9 +30,10 @@ constexpr std::chrono::seconds sigterm_timeout{5};
 /// An evacuation gets a turn every second, so a longer gap means that the agent was paused.
 constexpr std::chrono::seconds max_turn_gap{5};
 
-/// Null: the launcher is gone, or has none.
-const launcher::Domain* domain_of(const launcher::LauncherTable& launchers,
-                                  std::string_view pod_uid) {
+}  // namespace
+
+const launcher::Domain* Evacuations::domain_of(const launcher::LauncherTable& launchers,
+                                               std::string_view pod_uid) {
     const auto found = launchers.launchers().find(pod_uid);
     if (found == launchers.launchers().end()) {
         return nullptr;
@@ -40,8 +41,6 @@ const launcher::Domain* domain_of(const launcher::LauncherTable& launchers,
     const auto& domain = found->second.domain;
     return domain ? &*domain : nullptr;
 }
-
-}  // namespace
 
 Evacuations::Evacuations(Options options, const Clock& clock, EvacuationMetrics& metrics,
                          std::function<void()> changed)
@@ -71,7 +70,9 @@ FollowedLauncher::Options Evacuations::launcher_options(SteadyTime now) const {
             .cancel_unknown = rules.cancel_unknown,
             .leader_lost_at = there_ ? std::nullopt : lost_at,
             .node_ends = node_ends_,
-            .handler_stops = handler_stops_};
+            .handler_stops = handler_stops_,
+            .whole_grace = rules.whole_grace,
+            .no_plugin = rules.no_plugin};
 }
 
 FollowedLauncher* Evacuations::find(std::string_view vmi_uid) {
@@ -110,10 +111,13 @@ FollowedLauncher* Evacuations::adopt(const std::string& pod_uid, const launcher:
     const auto began = observed ? now : marked_at(pod_uid, launcher, now);
     using Phase = LauncherStop::Phase;
     const auto phase = domain->marked ? Phase::signalled : Phase::in_hook;
-    const LauncherStop::Start start{.phase = observed ? Phase::observed : phase,
-                                    .at = began,
-                                    .inherited = began < begun_,
-                                    .listed_pod = listed_pod(pod_uid)};
+    const LauncherStop::Start start{
+        .phase = observed ? Phase::observed : phase,
+        .at = began,
+        .inherited = began < begun_,
+        .listed_pod = listed_pod(pod_uid),
+        .wall_at = clock_.wall() - std::chrono::floor<std::chrono::milliseconds>(now - began),
+        .hook_ends_alone = hooked && stop_hooks_.at(pod_uid).ends_alone};
     const auto [at, added] =
         followed_.try_emplace(pod_uid, pod_uid, *domain, start, launcher_options(now), now);
     members_changed_ = members_changed_ || added;
@@ -304,6 +308,7 @@ void Evacuations::think(FollowedLauncher& launcher, SteadyTime now) const {
                                     options_.soft_grace ? options_.soft_grace(any) : std::nullopt,
                                     now);
     }
+    launcher.stop().on_memory(options_.is_out_of_memory && options_.is_out_of_memory());
     launcher.update_forecast(now);
 }
 

@@ -54,6 +54,8 @@ public:
         std::function<std::optional<std::chrono::seconds>(std::chrono::seconds)> kubelet_grace = {};
         /// The same for a soft eviction, whether or not one is due.
         std::function<std::optional<std::chrono::seconds>(std::chrono::seconds)> soft_grace = {};
+        /// Whether the node is past a hard memory threshold.
+        std::function<bool()> is_out_of_memory = {};
         /// virt-handler may ask; else a guest is asked to shut down at the mark, and to act is too
         /// late.
         bool hook = true;
@@ -86,6 +88,9 @@ public:
                                        const launcher::LauncherTable& launchers) const;
     /// How long a hook that is held may wait for the agent's next line.
     [[nodiscard]] std::chrono::seconds stop_hook_lease(const std::string& pod_uid) const;
+    /// The next line for this pod's hook. Call it after turn(), and before any command is sent.
+    [[nodiscard]] StopHookReply stop_hook_reply(const std::string& pod_uid,
+                                                const launcher::LauncherTable& launchers) const;
 
     /// What the agent before kept of marks(). Launchers that are found to be marked in the first
     /// seconds from now on, and are not in it, were marked while no agent was there: no earlier
@@ -153,6 +158,9 @@ public:
     }
 
 private:
+    /// Null: the launcher is gone, or has none.
+    [[nodiscard]] static const launcher::Domain* domain_of(const launcher::LauncherTable& launchers,
+                                                           std::string_view pod_uid);
     [[nodiscard]] bool is_mode(EvacuationMode mode) const noexcept;
     [[nodiscard]] FollowedLauncher::Options launcher_options(SteadyTime now) const;
     [[nodiscard]] FollowedLauncher* find(std::string_view vmi_uid);

@@ -7,6 +7,7 @@
 
 #include "agent/evacuation/evacuations.h"
 #include "base/logging.h"
+#include "cluster/evacuation/stop_hook_script.h"
 
 namespace scout::agent {
 namespace {
@@ -156,6 +157,44 @@ std::chrono::seconds Evacuations::stop_hook_lease(const std::string& pod_uid) co
     // Rounded up, so that the hook does not lapse before the hold ends.
     return std::clamp(std::chrono::ceil<std::chrono::seconds>(left), std::chrono::seconds{1},
                       max_hook_lease);
+}
+
+StopHookReply Evacuations::stop_hook_reply(const std::string& pod_uid,
+                                           const launcher::LauncherTable& launchers) const {
+    using Word = StopHookReply::Word;
+    const auto now = clock_.steady();
+    const auto until = [now](Word word, SteadyTime end) {
+        return StopHookReply{
+            word, std::chrono::ceil<std::chrono::milliseconds>(std::max(end, now) - now)};
+    };
+    const bool holds = holds_stop_hook(pod_uid, launchers);
+    const auto lease_ends = now + stop_hook_lease(pod_uid);
+    const auto found = followed_.find(pod_uid);
+    const auto* const domain = domain_of(launchers, pod_uid);
+    const bool awaits_guest =
+        found == followed_.end() && domain != nullptr && launcher::is_not_yet_here(*domain);
+    if (!stop_hooks_.at(pod_uid).ends_alone || awaits_guest ||
+        (rules_ && !is_mode(EvacuationMode::act))) {
+        return holds ? until(Word::hold, lease_ends) : StopHookReply{};
+    }
+    // Until its deadline is known, a guest loses no more time than it would without an agent.
+    const auto unanswered = stop_hooks_.at(pod_uid).started + cluster::unanswered_hook_time;
+    if (found == followed_.end()) {
+        return holds || !rules_ ? until(Word::hold, unanswered) : StopHookReply{};
+    }
+    const auto& each = found->second;
+    if (!holds || each.state() == migration::EvacuationState::given_up) {
+        return {each.why() == migration::EvacuationWhy::deleted ? Word::release : Word::shut_down};
+    }
+    // An armed hook accepts no later deadline, so this one must be certain.
+    const auto deadline = each.earliest_cancel_at(now);
+    if (each.is_confirmed() && each.state() != migration::EvacuationState::suspected &&
+        deadline >= each.machine().cancel_at()) {
+        return until(Word::arm, deadline);
+    }
+    return until(Word::hold,
+                 std::min(lease_ends,
+                          std::max(deadline, each.stop().began() + cluster::unanswered_hook_time)));
 }
 
 }  // namespace scout::agent

@@ -66,9 +66,7 @@ void Evacuator::turn() {
     evacuations_.turn(launchers);
     if (stop_hooks_) {
         stop_hooks_->answer([this, &launchers](const std::string& pod) {
-            return evacuations_.holds_stop_hook(pod, launchers)
-                       ? std::optional{evacuations_.stop_hook_lease(pod)}
-                       : std::nullopt;
+            return evacuations_.stop_hook_reply(pod, launchers);
         });
     }
     marks_pacer_.wake();

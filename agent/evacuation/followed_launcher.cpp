@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/evacuation/stop_hook_script.h"
 #include "launcher/launcher_table.h"
 #include "migration/evacuation/vm_protection.h"
 
@@ -24,6 +25,8 @@ constexpr std::chrono::seconds dirty_rate_timeout{7};
 constexpr std::chrono::seconds cancel_interval{3};
 /// The leader's cancellation comes first, because it also clears the evacuation mark.
 constexpr std::chrono::seconds own_abort_delay{1};
+/// For the runtime's start of the hook, and for the hook's calls to libvirt.
+constexpr std::chrono::seconds hook_overhead{1};
 
 migration::EvacuationSettings settings_for(const FollowedLauncher::Options& options,
                                            const std::string& vmi_uid, bool in_hook) {
@@ -70,10 +73,11 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
              .vmi = domain.name,
              .vmi_uid = domain.vmi_uid,
              .pod_uid = std::move(pod_uid)},
+      start_(start),
       stop_(start, now),
       machine_(settings_for(options, domain.vmi_uid, stop_.is_in_hook()),
                options.leader_lost_at.value_or(now)),
-      assumed_(options.assumed),
+      options_(options),
       subject_{.escalation = options.escalation} {
     if (options.leader_lost_at) {
         machine_.lost_leader();
@@ -88,7 +92,7 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
 }
 
 void FollowedLauncher::configure(const Options& options, SteadyTime now) {
-    assumed_ = options.assumed;
+    options_ = options;
     subject_.escalation = options.escalation;
     machine_.use(settings_for(options, vmi_uid(), stop_.is_in_hook()), now);
 }
@@ -116,6 +120,8 @@ void FollowedLauncher::on_poll(const launcher::Domain* domain, bool responding, 
 void FollowedLauncher::store_domain(const launcher::Domain& domain) {
     stop_.on_domain(domain.marked, domain.grace);
     load_.on_domain(domain);
+    has_older_copy_ = launcher::migration_in_progress(domain) && domain.migration &&
+                      domain.migration->start.value_or(WallTime::max()) <= start_.wall_at;
     subject_.abort.emulated = domain.cpu && domain.cpu->virt_type == "qemu";
     subject_.tied = !domain.cpu || !domain.cpu->ties || !domain.cpu->ties->empty();
 }
@@ -158,6 +164,7 @@ void FollowedLauncher::on_report(const EvacuationFacts& report, const Clock& clo
     if (report.vmi) {
         identity_ = Identity::confirmed;
         stop_.on_vmi(report.vmi->grace);
+        own_reserve_ = report.vmi->facts.reserve;
     } else if (!is_confirmed() || (report.unproven && contact_ != Contact::responding)) {
         identity_ = report.unproven ? Identity::disputed : Identity::claimed;
     }
@@ -193,6 +200,7 @@ void FollowedLauncher::on_result(const migration::EvacuationOrder& command, Evac
         identity_ = Identity::confirmed;
         if (result.vmi) {
             stop_.on_vmi(result.vmi->grace);
+            own_reserve_ = result.vmi->facts.reserve;
             stop_.on_cause(result.kubelet_stop);
             subject_.liveness_kill = subject_.liveness_kill || result.liveness_kill;
             update_forecast(now);
@@ -211,7 +219,8 @@ void FollowedLauncher::on_result(const migration::EvacuationOrder& command, Evac
 migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
     auto subject = subject_;
     const auto& vmi = machine_.vmi();
-    subject.times = stop_.times(now);
+    subject.times =
+        is_observed() ? stop_.times(now, migration::added_grace(reserve())) : stop_.times(now);
     subject.liveness_kill = subject.liveness_kill || stop_.is_probe_kill();
     subject.handed_off = vmi && vmi->handed_off;
     subject.left = std::chrono::floor<milliseconds>(machine_.cancel_at() - now);
@@ -219,14 +228,48 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
     return subject;
 }
 
+/// Under the Plugin, the launcher's own timer leaves no room for the whole grace period.
+bool FollowedLauncher::keeps_whole_grace() const {
+    const bool by_plugin = start_.phase == LauncherStop::Phase::signalled && !options_.no_plugin;
+    return options_.whole_grace && !own_reserve_ && !by_plugin;
+}
+
+std::chrono::seconds FollowedLauncher::reserve() const {
+    return keeps_whole_grace() ? migration::whole_reserve(stop_.guest_grace())
+                               : own_reserve_.value_or(std::chrono::floor<std::chrono::seconds>(
+                                     options_.settings.reserve));
+}
+
+SteadyTime FollowedLauncher::earliest_cancel_at(SteadyTime now) const {
+    return stop_.began() + stop_.shortest_grace(now) - reserve() - forecast_.abort_time;
+}
+
+void FollowedLauncher::plan_shutdown(SteadyTime now) {
+    const auto ends = forecast_.budget.ends;
+    const auto usual = stop_.default_pod_grace() + migration::added_grace(reserve());
+    forecast_.extra_grace = std::max(ends, usual) - usual;
+    if (start_.hook_ends_alone) {
+        forecast_.abort_time += hook_overhead;
+    }
+    forecast_.unheld = stop_.is_signalled() && (options_.no_plugin || start_.hook_ends_alone);
+    forecast_.out_of_memory = stop_.starves_node();
+    // A release is final, and the leader may yet report a longer period or a shorter reserve.
+    if (is_confirmed() || now >= stop_.noticed() + cluster::unanswered_hook_time) {
+        forecast_.reserve = reserve();
+        forecast_.left_to_kubevirt =
+            has_older_copy_ && keeps_whole_grace() &&
+            ends - reserve() - forecast_.abort_time < std::min(ends, stop_.launcher_grace());
+    }
+}
+
 void FollowedLauncher::update_forecast(SteadyTime now) {
     stop_.step(is_confirmed(), now);
-    const auto previous = std::exchange(forecast_, migration::outlook_of(subject(now), assumed_));
+    const auto previous =
+        std::exchange(forecast_, migration::outlook_of(subject(now), options_.assumed));
     forecast_.turn = previous.turn;
     forecast_.next_evacuation = previous.next_evacuation;
     forecast_.numbers_due = stats_deadline();
-    forecast_.extra_grace =
-        std::max(forecast_.budget.ends - stop_.default_pod_grace(), std::chrono::seconds{0});
+    plan_shutdown(now);
     machine_.saw_outlook(forecast_, now);
 }
 
@@ -286,7 +329,8 @@ bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
     const bool overdue = (is_confirmed() || stop_.pod() != nullptr) &&
                          now >= machine_.cancel_at() + own_abort_delay && has_time;
     const bool blocks =
-        (machine_.is_abortable() && abandoned && overdue) || machine_.blocks_owner_stop();
+        (machine_.is_abortable() && abandoned && overdue && !forecast_.left_to_kubevirt) ||
+        machine_.blocks_owner_stop();
     if (is_observed() || !blocks || now < next_cancel_at_) {
         return false;
     }
@@ -325,7 +369,7 @@ migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
             .running = machine_.has_slot(),
             .awaits_slot = machine_.awaits_slot(now),
             .retrying = machine_.is_retrying(now),
-            .measured_duration = migration::measured_duration(subject(now), assumed_)};
+            .measured_duration = migration::measured_duration(subject(now), options_.assumed)};
 }
 
 EvacuationLine FollowedLauncher::line(const Clock& clock) const {
@@ -335,9 +379,10 @@ EvacuationLine FollowedLauncher::line(const Clock& clock) const {
     line.reason = reason();
     line.stop_by = clock.wall() + floor<milliseconds>(machine_.stop_by() - clock.steady());
     line.cancel_in = floor<milliseconds>(machine_.takeover_at() - clock.steady());
-    // Without the agent SIGTERM arrives, and the launcher's own timer starts.
+    // Without the agent an older hook lapses, and the launcher's own timer starts.
     const auto usable = floor<milliseconds>(machine_.cancel_at() - stop_.began());
-    line.cancel_after_loss = stop_.launcher_grace() - (forecast_.budget.ends - usable);
+    line.cancel_after_loss =
+        start_.hook_ends_alone ? usable : stop_.launcher_grace() - (forecast_.budget.ends - usable);
     return line;
 }
 

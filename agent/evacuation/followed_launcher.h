@@ -32,6 +32,8 @@ public:
         std::optional<SteadyTime> leader_lost_at;
         std::optional<SteadyTime> node_ends;
         bool handler_stops = false;
+        bool whole_grace = false;  ///< these two as in EvacuationRules
+        bool no_plugin = false;
     };
 
     FollowedLauncher(std::string pod_uid, const launcher::Domain& domain,
@@ -64,6 +66,8 @@ public:
 
     [[nodiscard]] migration::HookAnswer answer(SteadyTime now);
     [[nodiscard]] migration::MoveCandidate candidate(SteadyTime now) const;
+    /// When the abort is due if everything that is still unknown turns out badly.
+    [[nodiscard]] SteadyTime earliest_cancel_at(SteadyTime now) const;
     [[nodiscard]] EvacuationLine line(const Clock& clock) const;
     [[nodiscard]] const std::string& vmi_uid() const { return names_.vmi_uid; }
     [[nodiscard]] const LauncherStop& stop() const { return stop_; }
@@ -100,19 +104,25 @@ private:
                                        SteadyTime now) const;
     [[nodiscard]] migration::MoveSubject subject(SteadyTime now) const;
     [[nodiscard]] std::optional<SteadyTime> stats_deadline() const;
+    [[nodiscard]] bool keeps_whole_grace() const;
+    [[nodiscard]] std::chrono::seconds reserve() const;
+    void plan_shutdown(SteadyTime now);
     void store_domain(const launcher::Domain& domain);
     void pass_domain(const launcher::Domain* domain, SteadyTime now);
     void pass_migrations(std::vector<migration::MoveFacts> migrations, SteadyTime now);
     void record_verdict();
 
     EvacuationLine names_;
+    LauncherStop::Start start_;
     LauncherStop stop_;
     migration::Evacuation machine_;
     Contact contact_ = Contact::responding;
     Identity identity_ = Identity::claimed;
     std::optional<std::string> verdict_;  ///< ends an observed stop: what mode act would have done
     GuestLoad load_;
-    migration::MoveAssumptions assumed_;
+    Options options_;
+    std::optional<std::chrono::seconds> own_reserve_;  ///< from the VMI's annotation
+    bool has_older_copy_ = false;     ///< a migration from before the stop is copying
     migration::MoveSubject subject_;  ///< the forecast's inputs, without the stop and the load
     migration::Outlook forecast_;
     std::vector<migration::MoveFacts> listed_;

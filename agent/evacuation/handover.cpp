@@ -25,7 +25,6 @@ constexpr std::uint32_t max_seconds = 24 * 3600;
 /// Lines of "UID GRACE LAUNCHER_GRACE", with 0 for a launcher's default. A cut line is ignored.
 void parse_pod_lines(std::istream& in, Handover& handover) {
     std::string uid;
-    std::getline(in, uid);
     std::uint32_t grace = 0;
     std::uint32_t launcher = 0;
     while (in >> uid >> grace >> launcher && in.get() == '\n') {
@@ -64,6 +63,9 @@ Result<Handover> parse_handover(const std::string& text, SteadyTime now) {
     if (leader_heard > now || now - leader_heard >= rules.patience) {
         return fail(Errc::not_found, "the handover is out of date");
     }
+    std::string appended;
+    std::getline(in, appended);
+    std::istringstream{appended} >> rules.whole_grace >> rules.no_plugin;
     Handover handover{.rules = rules, .leader_heard = leader_heard};
     parse_pod_lines(in, handover);
     return handover;
@@ -77,7 +79,8 @@ std::string format_handover(const Handover& handover) {
                        std::chrono::floor<std::chrono::milliseconds>(heard).count(),
                        rules.reserve.count(), rules.patience.count(), rules.stamp,
                        rules.cancellable, migration::to_string(rules.escalation))
-        << std::quoted(rules.eviction_strategy) << '\n';
+        << std::quoted(rules.eviction_strategy) << ' ' << rules.whole_grace << ' '
+        << rules.no_plugin << '\n';
     auto text = out.str();
     for (const auto& [uid, pod] : handover.pods) {
         constexpr std::chrono::seconds none{0};

@@ -90,9 +90,7 @@ seconds LauncherStop::default_pod_grace() const {
 }
 
 seconds LauncherStop::launcher_grace() const {
-    // The domain's period is in force. The VMI's may have been edited since the start.
-    return grace(&ToldPod::launcher_grace,
-                 domain_grace_.value_or(vmi_grace_) + migration::launcher_patience);
+    return grace(&ToldPod::launcher_grace, guest_grace() + migration::launcher_patience);
 }
 
 /// The agent's own measurement is no proof of an eviction. A wrong short deadline loses the VM,
@@ -109,8 +107,8 @@ std::optional<seconds> LauncherStop::kubelet_grace(SteadyTime now) const {
     return settled && !std::holds_alternative<Deleted>(pod_) ? pressure_grace_ : std::nullopt;
 }
 
-migration::StopTimes LauncherStop::times(SteadyTime now) const {
-    const auto pod_grace = grace(&ToldPod::grace, default_pod_grace());
+migration::StopTimes LauncherStop::times(SteadyTime now, seconds added) const {
+    const auto pod_grace = grace(&ToldPod::grace, default_pod_grace()) + added;
     const auto capped = [pod_grace](std::optional<seconds> period) {
         return period > pod_grace ? pod_grace : period;
     };
@@ -119,7 +117,8 @@ migration::StopTimes LauncherStop::times(SteadyTime now) const {
                                .kubelet_grace = capped(kubelet_grace(now)),
                                .prestop = is_in_hook()};
     if (const auto* deleted = std::get_if<Deleted>(&pod_)) {
-        times.deletion_grace = deleted->deletion_grace;
+        times.deletion_grace =
+            deleted->deletion_grace == pod_grace - added ? pod_grace : deleted->deletion_grace;
     } else if (const auto* reported = std::get_if<Reported>(&pod_)) {
         times.deletion_grace = capped(reported->deletion_grace);  // It cannot extend the stop.
     }
@@ -128,6 +127,14 @@ migration::StopTimes LauncherStop::times(SteadyTime now) const {
         times.kubelet_grace = std::min(times.kubelet_grace.value_or(ends), ends);
     }
     return times;
+}
+
+seconds LauncherStop::shortest_grace(SteadyTime now) const {
+    auto period = migration::stop_budget(times(now)).ends;
+    if (pressure_grace_ && !std::holds_alternative<Deleted>(pod_)) {
+        period = std::min(period, *pressure_grace_);
+    }
+    return pod() != nullptr ? period : std::min(period, default_pod_grace());
 }
 
 ToldPod LauncherStop::grace_periods(SteadyTime now) const {

@@ -26,6 +26,8 @@ public:
         SteadyTime at;
         bool inherited = false;             ///< it began before this agent did
         std::optional<ToldPod> listed_pod;  ///< as the leader listed it before the stop
+        WallTime wall_at = {};
+        bool hook_ends_alone = false;
     };
 
     LauncherStop(const Start& start, SteadyTime now);
@@ -36,6 +38,7 @@ public:
     void on_listed(const ToldPod& listed) { pod_ = pod() == nullptr ? Listed{listed} : pod_; }
     void on_pod(const ToldPod& pod, SteadyTime now);
     void on_cause(migration::KubeletStop cause) { cause_ = cause; }
+    void on_memory(bool is_exhausted) { out_of_memory_ = is_exhausted; }
     void on_node_shutdown(std::optional<SteadyTime> ends) { node_ends_ = ends; }
     /// The grace periods of an eviction at the thresholds that are crossed now, and of a soft one.
     void on_pressure(std::optional<Seconds> crossed, std::optional<Seconds> soft, SteadyTime now);
@@ -46,10 +49,20 @@ public:
     [[nodiscard]] SteadyTime noticed() const { return noticed_; }
     [[nodiscard]] bool is_observed() const { return phase_ == Phase::observed; }
     [[nodiscard]] bool is_in_hook() const { return phase_ == Phase::in_hook || is_observed(); }
+    [[nodiscard]] bool is_signalled() const { return phase_ == Phase::signalled; }
+    /// A held eviction keeps the kubelet from freeing memory that the node needs now.
+    [[nodiscard]] bool starves_node() const {
+        return out_of_memory_ && cause_ == migration::KubeletStop::evicted;
+    }
     /// Null while KubeVirt's default grace periods are assumed.
     [[nodiscard]] const ToldPod* pod() const;
     [[nodiscard]] bool is_probe_kill() const;
-    [[nodiscard]] migration::StopTimes times(SteadyTime now) const;
+    /// `added` extends the pod's grace period.
+    [[nodiscard]] migration::StopTimes times(SteadyTime now, Seconds added = {}) const;
+    /// The pod's time if everything that is still unknown turns out badly.
+    [[nodiscard]] Seconds shortest_grace(SteadyTime now) const;
+    /// The domain's period is in force. The VMI's may have been edited since the start.
+    [[nodiscard]] Seconds guest_grace() const { return domain_grace_.value_or(vmi_grace_); }
     [[nodiscard]] Seconds default_pod_grace() const;
     [[nodiscard]] Seconds launcher_grace() const;
     /// The periods that apply to this stop, for the next agent.
@@ -78,6 +91,7 @@ private:
     std::optional<Seconds> pressure_grace_;  ///< from the agent's own measurement
     std::optional<Seconds> eviction_grace_;  ///< applies if an Event proves an eviction
     std::optional<SteadyTime> node_ends_;
+    bool out_of_memory_ = false;
 };
 
 }  // namespace scout::agent

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include "agent/evacuation/stop_hook_times.h"
@@ -26,6 +27,16 @@ constexpr std::chrono::milliseconds scan_interval{1'500};
 /// A hook opens its FIFO a moment after it creates it.
 constexpr std::chrono::milliseconds reopen_delay{100};
 constexpr std::chrono::milliseconds min_hold_interval{250};
+
+std::string hook_line(StopHookReply reply, unsigned version) {
+    using Word = StopHookReply::Word;
+    if (!reply.holds()) {
+        return reply.word == Word::release ? "release\n" : "shutdown\n";
+    }
+    return version == 1 ? "hold\n"
+                        : fmt::format("{} {}\n", reply.word == Word::arm ? "arm" : "hold",
+                                      std::chrono::duration<double>{reply.lease}.count());
+}
 
 }  // namespace
 
@@ -68,7 +79,9 @@ Task<bool> StopHooks::scan() {
         for (auto& [pod, fifo] : found.opened) {
             const auto age = std::clamp(parts_.clock.wall() - fifo.changed,
                                         std::chrono::milliseconds{0}, hook_timeout);
-            pipes_[pod] = {.fifo = std::move(fifo), .times = {.started = now - age, .found = now}};
+            const RunningStopHook times{
+                .started = now - age, .found = now, .ends_alone = fifo.version >= 3};
+            pipes_[pod] = {.fifo = std::move(fifo), .times = times};
         }
         parts_.on_new_hook();
     }
@@ -83,36 +96,35 @@ RunningStopHooks StopHooks::running() const {
     return hooks;
 }
 
-bool StopHooks::write_line(const std::string& pod_uid, Pipe& pipe,
-                           std::optional<std::chrono::seconds> lease, SteadyTime now) {
-    std::string line = "release\n";
-    if (lease && pipe.fifo.version == 1) {
-        lease = default_hook_lease;
-        line = "hold\n";
-    } else if (lease) {
-        line = "hold " + std::to_string(lease->count()) + "\n";
+bool StopHooks::write_line(const std::string& pod_uid, Pipe& pipe, StopHookReply reply,
+                           SteadyTime now) {
+    if (reply.holds() && pipe.fifo.version == 1) {
+        reply.lease = default_hook_lease;
     }
-    const bool ended = !pipe.fifo.write(line);
-    if (ended && pipe.lease && now - pipe.held_at >= *pipe.lease) {
+    const bool ended = !pipe.fifo.write(hook_line(reply, pipe.fifo.version));
+    // A shorter lease ended at a deadline, as it should.
+    if (ended && pipe.written.lease >= default_hook_lease && now >= pipe.times.lease_ends) {
         spdlog::warn(
             "a preStop hook lapsed because the agent did not run in time, so the launcher got "
             "SIGTERM; check the agent's CPU request pod={} silent_ms={}",
             log_value(pod_uid),
-            std::chrono::floor<std::chrono::milliseconds>(now - pipe.held_at).count());
+            std::chrono::floor<std::chrono::milliseconds>(now - pipe.written_at).count());
     }
-    pipe.held_at = now;
-    pipe.lease = lease;
-    pipe.times.lease_ends = now + lease.value_or(std::chrono::seconds{0});
+    pipe.written_at = now;
+    pipe.written = reply;
+    pipe.times.lease_ends = now + reply.lease;
     return !ended;
 }
 
-void StopHooks::answer(const Lease& lease_of) {
+void StopHooks::answer(const std::function<StopHookReply(const std::string&)>& reply_to) {
     const auto now = parts_.clock.steady();
     for (auto entry = pipes_.begin(); entry != pipes_.end();) {
         auto& [pod, pipe] = *entry;
-        const auto lease = lease_of(pod);
-        const bool due = !lease || now - pipe.held_at >= min_hold_interval;
-        const bool runs = !due || write_line(pod, pipe, lease, now);
+        const auto reply = reply_to(pod);
+        const bool is_urgent = !reply.holds() || reply.word != pipe.written.word ||
+                               now + reply.lease + min_hold_interval < pipe.times.lease_ends;
+        const bool due = is_urgent || now - pipe.written_at >= min_hold_interval;
+        const bool runs = !due || write_line(pod, pipe, reply, now);
         entry = runs ? std::next(entry) : pipes_.erase(entry);
     }
 }

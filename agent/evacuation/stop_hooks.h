@@ -4,7 +4,6 @@
 #include <chrono>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,7 +16,7 @@
 namespace scout::agent {
 
 /// Finds the running preStop hooks of this node's launchers and writes to their FIFOs. The hook
-/// itself is in cluster/evacuation/stop_hook_patch.h. Loop thread.
+/// itself is in cluster/evacuation/stop_hook_script.h. Loop thread.
 class StopHooks {
 public:
     struct Parts {
@@ -33,25 +32,21 @@ public:
 
     [[nodiscard]] RunningStopHooks running() const;
 
-    /// How long a pod's hook may wait for the next line. None releases the hook.
-    using Lease = std::function<std::optional<std::chrono::seconds>(const std::string& pod_uid)>;
-
-    /// Writes "hold" or "release" to each hook, and forgets the hooks that have ended. Call it
-    /// about once a second.
-    void answer(const Lease& lease_of);
+    /// Writes a line to each hook, and forgets the hooks that have ended. Call it about once a
+    /// second.
+    void answer(const std::function<StopHookReply(const std::string& pod_uid)>& reply_to);
 
 private:
     struct Pipe {
         StopHookFifo fifo;
         RunningStopHook times;
-        SteadyTime held_at{};  ///< the last "hold"
-        /// Of the last line; none if that was no "hold".
-        std::optional<std::chrono::seconds> lease = {};
+        SteadyTime written_at{};
+        StopHookReply written = {};
     };
 
     /// Returns false if the hook has ended.
     [[nodiscard]] static bool write_line(const std::string& pod_uid, Pipe& pipe,
-                                         std::optional<std::chrono::seconds> lease, SteadyTime now);
+                                         StopHookReply reply, SteadyTime now);
 
     /// Returns whether a FIFO could not be opened.
     [[nodiscard]] Task<bool> scan();

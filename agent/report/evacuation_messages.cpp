@@ -61,7 +61,8 @@ ToldVmi vmi_from(const v1::VmiFacts& vmi) {
                       .migratable = vmi.migratable(),
                       .not_migratable = wire::cut(vmi.not_migratable()),
                       .source = source_from(vmi),
-                      .handed_off = vmi.handed_off()},
+                      .handed_off = vmi.handed_off(),
+                      .reserve = in_range(vmi.has_reserve_seconds(), vmi.reserve_seconds())},
             .grace = in_range(vmi.grace_seconds())};
 }
 
@@ -204,7 +205,9 @@ EvacuationRules from_wire(const v1::EvacuationRules& rules) {
         .escalation =
             migration::escalation_named(rules.escalation()).value_or(migration::Escalation::none),
         .cancellable = !rules.no_cancel(),
-        .cancel_unknown = !rules.has_no_cancel()};
+        .cancel_unknown = !rules.has_no_cancel(),
+        .whole_grace = rules.whole_grace(),
+        .no_plugin = rules.no_plugin()};
 }
 
 EvacuationFacts from_wire(const v1::EvacuationFacts& facts) {

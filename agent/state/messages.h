@@ -139,6 +139,8 @@ struct EvacuationRules {
     migration::Escalation escalation = migration::Escalation::none;
     bool cancellable = true;      ///< KubeVirt serves evacuate/cancel
     bool cancel_unknown = false;  ///< the leader did not say, so `cancellable` is a guess
+    bool whole_grace = false;  ///< a guest keeps its grace period, unless only the Plugin holds it
+    bool no_plugin = false;
 };
 
 struct ToldVmi {

@@ -99,6 +99,8 @@ v1::EvacuationRules to_wire(const cluster::EvacuationRules& rules, bool stamp,
     out.set_stamp(stamp);
     out.set_eviction_strategy(std::string{strategy});
     out.set_reserve_seconds(static_cast<std::uint32_t>(rules.reserve.count()));
+    out.set_whole_grace(rules.whole_grace);
+    out.set_no_plugin(!rules.hooks);
     out.set_patience_seconds(static_cast<std::uint32_t>(rules.patience.count()));
     out.set_escalation(std::string{migration::to_string(rules.escalation)});
     return out;
@@ -123,6 +125,9 @@ v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grac
     out.set_grace_seconds(grace.count());
     set_source(out, facts.source);
     out.set_handed_off(facts.handed_off);
+    if (facts.reserve) {
+        out.set_reserve_seconds(facts.reserve->count());
+    }
     return out;
 }
 

@@ -17,7 +17,9 @@ Task<daemon::HttpAnswer> StopHookAdmission::serve(daemon::HttpRequest request) {
             answer.warnings.emplace_back(
                 "the launcher gets no preStop hook: the ScoutConfig has not been read yet");
         } else if (settings_.current().evacuation.mode == cluster::EvacuationMode::act) {
-            auto hooks = cluster::add_stop_hooks(pod);
+            const auto vmi = objects_.vmis.find_uid(pod.vmi_uid);
+            auto hooks = cluster::add_stop_hooks(
+                pod, cluster::reserve_of(pod, settings_.current().evacuation, vmi.get()));
             answer.patch = std::move(hooks.patch);
             answer.warnings = std::move(hooks.warnings);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "aggregator/runtime/cluster_objects.h"
 #include "aggregator/runtime/live_settings.h"
 #include "aggregator/runtime/pod_admission.h"
 #include "base/async/task.h"
@@ -9,15 +10,17 @@
 namespace scout::aggregator {
 
 /// The webhook that adds the preStop hook to new launcher pods in evacuation mode act. It never
-/// rejects a pod. Loop thread; the settings must outlive it.
+/// rejects a pod. Loop thread; the arguments must outlive it.
 class StopHookAdmission {
 public:
-    explicit StopHookAdmission(const LiveSettings& settings) : settings_(settings) {}
+    StopHookAdmission(const ClusterObjects& objects, const LiveSettings& settings)
+        : objects_(objects), settings_(settings) {}
 
     [[nodiscard]] Task<daemon::HttpAnswer> serve(daemon::HttpRequest request);
     [[nodiscard]] const AdmissionCounters& counters() const noexcept { return counters_; }
 
 private:
+    const ClusterObjects& objects_;
     const LiveSettings& settings_;
     AdmissionCounters counters_;
 };

@@ -12,7 +12,8 @@ scout_library(cluster
         disks/preconditions.cpp disks/storage_index.cpp disks/storage_ledger.cpp
         evacuation/in_drain.cpp evacuation/evacuation_acts.cpp evacuation/evacuation_facts.cpp
         evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp evacuation/launcher_grace.cpp
-        evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp evacuation/source_pod.cpp
+        evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
+        evacuation/stop_hook_script.cpp evacuation/source_pod.cpp
         evacuation/stop_holders.cpp evacuation/vm_protection.cpp evacuation/dump_protection.cpp
         guard/change_rules.cpp guard/disk_rules.cpp guard/disk_state.cpp guard/field_owner.cpp guard/guard.cpp
         guard/lookups.cpp guard/migration_rules.cpp guard/network_signs.cpp guard/next_launcher.cpp guard/patches.cpp

@@ -222,9 +222,10 @@ Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
     using namespace std::chrono;
     const auto changed = seconds{std::clamp<std::int64_t>(info.st_mtim.tv_sec, 0, 1LL << 40)} +
                          floor<milliseconds>(nanoseconds{info.st_mtim.tv_nsec});
+    const auto older = (info.st_mode & S_IXUSR) != 0 ? 2U : 1U;
     return StopHookPipe{.writer = std::move(writer),
                         .changed = WallTime{changed},
-                        .version = (info.st_mode & S_IXUSR) != 0 ? 2U : 1U};
+                        .version = (info.st_mode & S_IXGRP) != 0 ? 3U : older};
 }
 
 }  // namespace scout::launcher

@@ -70,6 +70,7 @@ struct StopHookPipe {
     UniqueFd writer;   ///< non-blocking
     WallTime changed;  ///< when it was created or last written to
     /// 2 if the hook accepts "hold SECONDS". It shows that by the FIFO's owner-execute bit.
+    /// 3 if it also shuts the guest down, which it shows by the group-execute bit.
     unsigned version = 1;
 };
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "cluster/evacuation/launcher_grace.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/diagnosis/stuck.h"
 
@@ -55,7 +56,8 @@ migration::VmiFacts vmi_facts(const kube::Vmi& vmi, std::string_view strategy, b
             .strategy = migration::effective_strategy(vmi.eviction_strategy.view(), strategy),
             .migratable = can && lost.empty(),
             .not_migratable = can || said == nullptr ? std::move(lost) : said->reason.str(),
-            .handed_off = vmi.migration && vmi.migration->is_under_way()};
+            .handed_off = vmi.migration && vmi.migration->is_under_way(),
+            .reserve = wanted_reserve(vmi.wanted_reserve.view())};
 }
 
 std::string_view phase_word(MovePhase phase) noexcept {

@@ -51,6 +51,10 @@ std::optional<seconds> wanted_grace(std::string_view own, std::string_view of_na
     return seconds_of(own.empty() ? of_namespace : own);
 }
 
+std::optional<seconds> wanted_reserve(std::string_view annotation) {
+    return seconds_of(annotation);
+}
+
 GraceRaise raise_launcher_grace(const kube::NewPod& pod, std::string_view wanted_by_namespace) {
     GraceRaise raise;
     const bool own = !pod.wanted_grace.empty();

@@ -34,4 +34,7 @@ inline constexpr unsigned most_grace_seconds = 3600;
 [[nodiscard]] std::optional<std::chrono::seconds> wanted_grace(std::string_view own,
                                                                std::string_view of_namespace);
 
+/// The value of the annotation kube::reserve_key. None unless it is 1 to most_grace_seconds.
+[[nodiscard]] std::optional<std::chrono::seconds> wanted_reserve(std::string_view annotation);
+
 }  // namespace scout::cluster

@@ -2,52 +2,22 @@
 #include "cluster/evacuation/stop_hook_patch.h"
 
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "cluster/evacuation/launcher_grace.h"
 #include "kube/kubevirt/new_pod.h"
 #include "kube/kubevirt/stop_hook.h"
+#include "migration/evacuation/eviction.h"
 
 namespace scout::cluster {
 namespace {
 
-/// The agent finds this FIFO in the pod's emptyDir `sockets` (launcher/launcher_sockets.h).
-constexpr std::string_view compute_fifo = "/var/run/kubevirt/sockets/virt-scout-stop";
-/// KubeVirt mounts this folder in compute and in every virtiofs container.
-constexpr std::string_view share_fifo_prefix =
-    "/var/run/kubevirt/virtiofs-containers/virt-scout-stop-";
-
-/// "$@" is the hook that the container had before, if any. The first rm removes the FIFO of a hook
-/// that a kubelet restart killed. Opening a FIFO for reading and writing never blocks. The first
-/// timeout is shorter because the runtime takes up to a second to start the hook. The execute bit
-/// shows the agent that the hook accepts "hold SECONDS".
-std::string hook_script(const kube::GuestContainer& container) {
-    const std::string prefix{share_fifo_prefix};
-    const auto fifo =
-        container.is_compute ? std::string{compute_fifo} : prefix + std::to_string(container.index);
-    const auto relay =
-        container.is_compute
-            ? "for s in " + prefix + R"(*; do [ -p "$s" ] && echo hold $t 1<>"$s"; done)"
-            : ":";
-    return std::string{kube::stop_hook_marker} + "\"$@\" &\nf=" + fifo + R"(
-rm -f $f
-if mkfifo -m 760 $f && exec 3<>$f; then
-  t=)" + std::to_string(unanswered_hook_time.count()) +
-           R"(
-  while read -r -t $t -u 3 word t && [ "$word" = hold ]; do [ "$t" ] || t=4; )" +
-           relay + R"(; done
-  rm -f $f
-fi
-wait $!
-)";
-}
-
 boost::json::object hook_operation(const kube::GuestContainer& container) {
-    boost::json::array command{"/bin/bash", "-c", hook_script(container), "virt-scout"};
+    boost::json::array command{"/bin/bash", "-c", stop_hook_script(container), "virt-scout"};
     for (const auto& word : container.hook_command) {
         command.emplace_back(word);
     }
@@ -68,11 +38,27 @@ boost::json::object hook_operation(const kube::GuestContainer& container) {
 
 }  // namespace
 
-StopHookPatch add_stop_hooks(const kube::NewPod& pod) {
+std::chrono::seconds reserve_of(const kube::NewPod& pod, const EvacuationRules& rules,
+                                const kube::Vmi* vmi) {
+    // The pod's period is too long if a webhook has raised it. That only gives more time.
+    auto grace = pod.grace.value_or(migration::pod_patience) - migration::pod_patience;
+    if (vmi != nullptr) {
+        grace = vmi->grace.value_or(grace);
+    }
+    return wanted_reserve(pod.wanted_reserve)
+        .value_or(rules.whole_grace ? migration::whole_reserve(grace) : rules.reserve);
+}
+
+StopHookPatch add_stop_hooks(const kube::NewPod& pod, std::chrono::seconds reserve) {
     StopHookPatch result;
     if (pod.role != "virt-launcher") {
         return result;
     }
+    if (!pod.wanted_reserve.empty() && !wanted_reserve(pod.wanted_reserve)) {
+        result.warnings.push_back(std::string{kube::reserve_key} + " is ignored: expected 1 to " +
+                                  std::to_string(most_grace_seconds) + " seconds");
+    }
+    const auto added = migration::added_grace(reserve);
     boost::json::array patch;
     for (const auto& container : pod.guest_containers) {
         if (container.hook == kube::StopHook::other) {
@@ -81,6 +67,13 @@ StopHookPatch add_stop_hooks(const kube::NewPod& pod) {
                                       "because only exec hooks can be combined");
         } else if (container.hook != kube::StopHook::ours) {
             patch.emplace_back(hook_operation(container));
+            // Only together with the hook, because the API server may call the webhook twice.
+            if (container.is_compute && pod.grace && added.count() > 0) {
+                patch.emplace_back(
+                    boost::json::object{{"op", "add"},
+                                        {"path", "/spec/terminationGracePeriodSeconds"},
+                                        {"value", (*pod.grace + added).count()}});
+            }
         }
     }
     if (!patch.empty()) {

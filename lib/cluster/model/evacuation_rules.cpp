@@ -111,6 +111,7 @@ EvacuationRules evacuation_rules(const kube::ScoutConfig* config, const kube::Ku
     rules.escalation = escalation_of(*config, faults);
     take_seconds("reserveSeconds", config->evacuation_reserve, reserve_range, rules.reserve,
                  faults);
+    rules.whole_grace = config->evacuation_reserve != rules.reserve.count();
     take_seconds("patienceSeconds", config->evacuation_patience, patience_range, rules.patience,
                  faults);
     return rules;
@@ -127,7 +128,9 @@ std::string summary(const EvacuationRules& rules) {
             return "VMs in terminating launcher pods are observed but not migrated";
         case EvacuationMode::act:
             return "VMs in terminating launcher pods are migrated" + by + ", " +
-                   std::to_string(rules.reserve.count()) + " s are reserved for guest shutdown";
+                   (rules.whole_grace ? "each guest keeps its grace period"
+                                      : std::to_string(rules.reserve.count()) +
+                                            " s are reserved for guest shutdown");
     }
     return "VMs in terminating launcher pods are not migrated";
 }

@@ -33,7 +33,8 @@ struct EvacuationRules {
     std::chrono::seconds reserve{10};   ///< 0 s … 1 h; for the guest's own shutdown
     std::chrono::seconds patience{60};  ///< 20 s … 10 min; with a leader that is not heard
     migration::Escalation escalation = migration::Escalation::none;
-    bool hooks = false;  ///< KubeVirt lists the gate of its node hooks
+    bool hooks = false;       ///< KubeVirt lists the gate of its node hooks
+    bool whole_grace = true;  ///< reserveSeconds is not set, so a guest keeps its grace period
 
     bool operator==(const EvacuationRules&) const = default;
 };

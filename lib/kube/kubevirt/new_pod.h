@@ -16,6 +16,8 @@ namespace scout::kube {
 /// In the annotations of a VM's template, or the labels of a namespace: after how many seconds the
 /// launchers there may kill their guests at the earliest.
 inline constexpr const char* grace_key = "virt-scout.io/launcher-grace-seconds";
+/// In the annotations of a VMI: the seconds that a hold leaves for its guest's shutdown.
+inline constexpr const char* reserve_key = "virt-scout.io/reserve-seconds";
 
 /// Node selector that no node can meet: it stands for a term of the migration that the pod is for.
 inline constexpr const char* target_term_key = "virt-scout.io/target-term";
@@ -32,7 +34,8 @@ struct NewPod {
     std::string affinity;                       ///< spec.affinity, JSON as it stands; empty: none
     std::optional<std::chrono::seconds> grace;  ///< spec.terminationGracePeriodSeconds
     std::optional<LauncherGrace> launcher_grace;
-    std::string wanted_grace;  ///< annotation of grace_key, copied from the VMI; empty: none
+    std::string wanted_grace;    ///< annotation of grace_key, copied from the VMI; empty: none
+    std::string wanted_reserve;  ///< the same for reserve_key
     std::vector<GuestContainer> guest_containers;
 };
 

@@ -12,6 +12,8 @@ namespace scout::kube {
 /// The first line of the script in virt-scout's preStop hook.
 inline constexpr std::string_view stop_hook_marker =
     "# virt-scout: delay SIGTERM while the VM migrates\n";
+/// The second line, in a hook that shuts the guest down by itself.
+inline constexpr std::string_view stop_hook_version = "# version 3\n";
 
 /// What a container's lifecycle.preStop is.
 enum class StopHook : std::uint8_t {

@@ -412,12 +412,13 @@ auto status_into(Vmi& vmi, ActivePods& active_pods, QuantityText& memory, DiskTe
 }
 
 auto metadata_into(Vmi& vmi, Controlled& controlled, TraitFields& fields) {
-    return metadata(vmi.meta, Field{"labels", vmi.labels}, Field{"deletionTimestamp", vmi.deletion},
-                    Field{"creationTimestamp", vmi.creation}, Field{"ownerReferences", controlled},
-                    Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
-                           Field{grace_key, vmi.wanted_grace},
-                           Field{"kubevirt.io/allow-pod-bridge-network-live-migration",
-                                 fields.bridge_allowed}});
+    return metadata(
+        vmi.meta, Field{"labels", vmi.labels}, Field{"deletionTimestamp", vmi.deletion},
+        Field{"creationTimestamp", vmi.creation}, Field{"ownerReferences", controlled},
+        Nested{
+            "annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
+            Field{grace_key, vmi.wanted_grace}, Field{reserve_key, vmi.wanted_reserve},
+            Field{"kubevirt.io/allow-pod-bridge-network-live-migration", fields.bridge_allowed}});
 }
 
 auto cpu_into(Vmi& vmi, Demands& demands) {

@@ -105,6 +105,7 @@ struct Vmi {
     Labels labels;               ///< which migration policies choose by
     SharedText eviction_source;  ///< annotation kubevirt.io/eviction-source
     SharedText wanted_grace;     ///< annotation of grace_key
+    SharedText wanted_reserve;   ///< annotation of reserve_key
     SharedText phase;
     SharedText reason;
     SharedText node;

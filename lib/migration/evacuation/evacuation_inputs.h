@@ -29,7 +29,8 @@ struct Inputs {
     std::string tracked;  ///< the name of the current attempt's migration
 
     [[nodiscard]] SteadyTime killed_at() const { return stop_began + forecast.budget.ends; }
-    [[nodiscard]] SteadyTime stop_by() const { return killed_at() - settings.reserve; }
+    [[nodiscard]] auto reserve() const { return forecast.reserve.value_or(settings.reserve); }
+    [[nodiscard]] SteadyTime stop_by() const { return killed_at() - reserve(); }
     [[nodiscard]] SteadyTime cancel_at() const { return stop_by() - forecast.abort_time; }
     [[nodiscard]] SteadyTime leader_deadline() const { return leader_seen_at + settings.patience; }
 

@@ -70,6 +70,13 @@ std::optional<Evacuation::Reason> Evacuation::why_give_up(SteadyTime now) const 
     if (auto late = why_late(now)) {
         return blame_failures(*late);
     }
+    if (in_.forecast.unheld && !in_.is_copying()) {
+        return Reason{Why::stopped, "its launcher got SIGTERM, and nothing delays the shutdown"};
+    }
+    // The kubelet evicts no other pod while it waits for this one.
+    if (in_.forecast.out_of_memory && !in_.launcher.post_copy) {
+        return Reason{Why::too_late, "its node has crossed a hard memory threshold"};
+    }
     if (auto blocked = why_blocked(now); blocked || is<Migrating>()) {
         return blocked;
     }

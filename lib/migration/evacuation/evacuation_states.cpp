@@ -105,6 +105,8 @@ bool Evacuation::step_common(SteadyTime now) {
         become(Released{}, {Why::failed, "its guest was lost in a failed post-copy migration"});
     } else if (vmi && vmi->phase != "Running") {
         become(Released{}, {Why::stopped, "the VMI is in phase " + vmi->phase});
+    } else if (in_.forecast.left_to_kubevirt) {
+        become(Released{}, {Why::unwanted, "it was already migrating, and a hold adds no time"});
     } else if (now >= holds_until() && (!is_abortable() || now >= in_.killed_at())) {
         release_early(is<Withdrawing>() ? final_reason(now) : blame_failures(out_of_time(now)));
     } else if (now >= holds_until() && !is<Withdrawing>()) {
@@ -167,7 +169,7 @@ void Evacuation::step_withdrawing(SteadyTime now) {
         reason_ = {Why::slow_abort,
                    "its migration was cancelled " + in_seconds(now - abort_->sent_at) +
                        " ago and is still being aborted: its guest has less than the " +
-                       in_seconds(in_.settings.reserve) + " reserved for its shutdown"};
+                       in_seconds(in_.reserve()) + " reserved for its shutdown"};
     }
     if (is_withdrawn()) {
         become(Released{}, final_reason(now));

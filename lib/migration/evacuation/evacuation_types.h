@@ -72,6 +72,7 @@ struct VmiFacts {
     SourceNode source = SourceNode::usable;
     /// The virt-handlers have an unfinished migration, so its policy is fixed.
     bool handed_off = false;
+    std::optional<std::chrono::seconds> reserve = {};  ///< from its annotation
 
     /// KubeVirt itself would migrate it on eviction.
     [[nodiscard]] bool is_to_be_moved() const {
@@ -136,6 +137,12 @@ struct Outlook {
     bool liveness_kill = false;  ///< the pod's Events show that a liveness probe caused the stop
     bool handler_stops = false;  ///< virt-handler shuts down with the node, and starts nothing
     bool pod_failed = false;     ///< evicting a pod of phase Failed really deletes it
+    /// For this guest's shutdown. It replaces EvacuationSettings::reserve.
+    std::optional<std::chrono::milliseconds> reserve = {};
+    bool unheld = false;  ///< nothing delays the shutdown any more
+    /// A migration from before the stop runs, and stock KubeVirt gives it more time than a hold.
+    bool left_to_kubevirt = false;
+    bool out_of_memory = false;  ///< the node crossed a hard memory threshold during an eviction
 
     [[nodiscard]] bool awaits_numbers(SteadyTime now) const noexcept {
         return numbers_due && now < *numbers_due;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -53,6 +54,19 @@ enum class WantedMove : std::uint8_t {
 /// beyond that grace, both as KubeVirt makes launchers (dossier §3.2).
 inline constexpr std::chrono::seconds launcher_patience{15};
 inline constexpr std::chrono::seconds pod_patience{30};
+
+/// The time that a hold leaves for the guest's shutdown, at least.
+inline constexpr std::chrono::seconds base_reserve{10};
+
+/// The time for a guest's shutdown, unless the operator has chosen one: its whole grace period.
+[[nodiscard]] constexpr std::chrono::seconds whole_reserve(std::chrono::seconds vmi_grace) {
+    return std::max(vmi_grace, base_reserve);
+}
+
+/// What the webhook adds to a pod's grace period, so that the reserve costs a migration no time.
+[[nodiscard]] constexpr std::chrono::seconds added_grace(std::chrono::seconds reserve) {
+    return std::max(reserve, base_reserve) - base_reserve;
+}
 
 /// What the time until a launcher's guest is killed depends on. Each is counted from SIGTERM.
 struct StopTimes {

@@ -176,4 +176,13 @@ std::optional<std::chrono::seconds> NodePressure::soft_grace(
     return std::nullopt;
 }
 
+bool NodePressure::is_out_of_memory() const noexcept {
+    return std::ranges::any_of(outlooks_, [](const ThresholdOutlook& each) {
+        const auto signal = each.threshold.signal;
+        return each.passed_since && !each.threshold.soft_grace &&
+               (signal == PressureSignal::memory_available ||
+                signal == PressureSignal::allocatable_memory_available);
+    });
+}
+
 }  // namespace scout::migration

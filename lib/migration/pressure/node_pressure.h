@@ -94,6 +94,8 @@ public:
     /// The grace period of a soft eviction; none if the kubelet has no soft threshold.
     [[nodiscard]] std::optional<std::chrono::seconds> soft_grace(
         std::chrono::seconds pod_grace) const noexcept;
+    /// Whether a hard memory threshold is crossed.
+    [[nodiscard]] bool is_out_of_memory() const noexcept;
 
 private:
     void look_for_signs(SteadyTime now, const NodeRoom& room, bool stalled);
