@@ -74,6 +74,10 @@ func (r *record) of(vmi string, events ...string) []happening {
 }
 
 func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "virsh" {
+		main()
+		return
+	}
 	bed, crds := os.Getenv("SCOUT_BED"), "../../bed/crds"
 	if data := os.Getenv("SCOUT_TEST_DATA"); data != "" {
 		crds = filepath.Join(data, "kubevirt/crds")

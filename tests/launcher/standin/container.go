@@ -24,6 +24,9 @@ const computeSocket = "standin.sock" // in the volume "private"
 
 // runContainer reports false if the program was not started under the name of a container's command.
 func runContainer(arguments []string) (bool, error) {
+	if filepath.Base(arguments[0]) == "virsh" {
+		return true, runVirsh(arguments[1:])
+	}
 	terminated := make(chan os.Signal, 1)
 	switch arguments[0] {
 	case computeProgram:
@@ -97,6 +100,7 @@ func (k *kubelets) followReal(ctx context.Context, pod object) (time.Duration, e
 		return 0, err
 	}
 	_ = os.Chown(filepath.Join(volumes, "sockets/launcher-sock"), int(launcherUser), int(launcherUser))
+	_ = os.Chown(filepath.Join(volumes, libvirtVolume, libvirtSocket), int(launcherUser), int(launcherUser))
 	for name, path := range sockets {
 		go mine.followContainer(name, path)
 	}

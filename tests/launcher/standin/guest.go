@@ -31,18 +31,18 @@ type guest struct {
 	meter dirtyMeter
 
 	lock  sync.Mutex
-	exits bool // it has no domain any more, and ends by itself
-	told  bool // SIGTERM came
-	acpi  bool
+	exits bool      // it has no domain any more, and ends by itself
+	told  bool      // SIGTERM came
+	acpi  time.Time // the first press of the power button
 	off   bool
 	ends  sync.Once
 	stops []*time.Timer
 	begun time.Time // of the migration that runs
 	takes time.Duration
-	abort func() // of the last migration; may be nil
+	abort func(error) // of the last migration; may be nil
 }
 
-func (g *guest) onAbort(abort func()) {
+func (g *guest) onAbort(abort func(error)) {
 	g.lock.Lock()
 	defer g.lock.Unlock()
 	g.abort = abort
@@ -100,28 +100,48 @@ func (g *guest) sigterm(one *launcher) {
 
 // shutDown presses the power button.
 func (g *guest) shutDown(one *launcher, by string) {
-	g.lock.Lock()
-	first, off := !g.acpi, g.off
-	g.acpi = true
-	g.lock.Unlock()
-	if off {
+	if g.isOff() {
 		return
 	}
 	g.tell("acpi", by, "")
+	recorded := textOf(one.parsedDomain(), "Spec", "Metadata", "KubeVirt", "GracePeriod", "DeletionTimestamp") != ""
+	if by != byHook && !recorded { // virsh bypasses the launcher
+		_ = one.change(func(domain object) {
+			kubevirtOf(domain)["GracePeriod"].(object)["DeletionTimestamp"] = now()
+		})
+		defer g.changed()
+	}
+	g.beginShutdown(one, time.Now())
+}
+
+// beginShutdown is the guest's reaction to the power button. Only the first press counts.
+func (g *guest) beginShutdown(one *launcher, pressed time.Time) {
+	g.lock.Lock()
+	first := g.acpi.IsZero()
+	if first {
+		g.acpi = pressed
+	}
+	g.lock.Unlock()
 	if !first {
 		return
 	}
-	_ = one.change(func(domain object) {
-		kubevirtOf(domain)["GracePeriod"].(object)["DeletionTimestamp"] = now()
-	})
 	if g.real != nil {
 		if err := g.real.pressButton(); err != nil {
 			g.tell("fault", "libvirt", err.Error())
 		}
 	} else if g.stopsIn >= 0 {
-		g.later(g.stopsIn, func() { g.turnOff(one, "Shutdown", "guest-stopped", "guest") })
+		g.later(g.stopsIn-time.Since(pressed), func() { g.turnOff(one, "Shutdown", "guest-stopped", "guest") })
 	}
-	g.changed()
+}
+
+// continueShutdown lets a simulated guest that was copied during its shutdown finish it on the target.
+func (g *guest) continueShutdown(target *launcher) {
+	g.lock.Lock()
+	pressed := g.acpi
+	g.lock.Unlock()
+	if !pressed.IsZero() && g.real == nil {
+		target.guest.beginShutdown(target, pressed)
+	}
 }
 
 func (g *guest) kill(one *launcher, by string) {

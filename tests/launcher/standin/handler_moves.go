@@ -122,7 +122,7 @@ func (h *handler) begin(ctx context.Context, vmi object) error {
 		return err
 	}
 	moving, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	launcher.one.guest.onAbort(func() { cancel(errAborted) })
+	launcher.one.guest.onAbort(cancel)
 	err := launcher.one.change(func(domain object) {
 		kubevirtOf(domain)["Migration"] = object{"UID": uid, "StartTimestamp": now(), "EndTimestamp": nil,
 			"Failed": false, "FailureReason": "", "AbortStatus": "", "Mode": ""}
@@ -251,6 +251,7 @@ func (h *handler) leave(vmi object, launcher *running) {
 	if target := h.target(vmi); target != nil {
 		target.arrived.Store(true)
 		_ = target.one.setStatus("Running", "Unknown")
+		launcher.one.guest.continueShutdown(target.one)
 	}
 	g := &launcher.one.guest
 	launcher.departed.Store(true)

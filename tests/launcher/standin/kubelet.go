@@ -159,6 +159,9 @@ func (k *kubelets) launch(ctx context.Context, pod object) (*running, error) {
 		return nil, err
 	}
 	k.breathe(mine, vmi, pod)
+	if err := mine.serveLibvirt(); err != nil {
+		return nil, err
+	}
 	if mine.calls, err = call(filepath.Join(mine.one.folder, socketsFolder)); err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"sort"
@@ -38,7 +39,8 @@ func (k *kubelets) evict(mine *running, grace time.Duration) {
 	mine.evicted = true
 	k.lock.Unlock()
 	k.postEvent(mine, "", "Warning", "Evicted", evictedMessage)
-	k.stop(mine, grace)
+	own := time.Duration(numberOf(mine.pod, 30, "spec", "terminationGracePeriodSeconds")) * time.Second
+	k.stop(mine, min(grace, own))
 }
 
 func (k *kubelets) stopContainer(mine *running, container object, grace time.Duration) {
@@ -87,7 +89,8 @@ func hookCommand(mine *running, container object) []string {
 	mounts := append([]any{}, listOf(container, "volumeMounts")...)
 	pathOf := func(at int) string { return textOf(mounts[at].(object), "mountPath") }
 	sort.Slice(mounts, func(a, b int) bool { return len(pathOf(a)) > len(pathOf(b)) })
-	var pairs []string
+	// Even without that mount, a hook must not find this machine's libvirt.
+	pairs := []string{libvirtFolder, filepath.Join(mine.one.folder, emptyDirFolder, libvirtVolume)}
 	for at, each := range mounts {
 		name := textOf(each.(object), "name")
 		if objectOf(findByName(listOf(mine.pod, "spec", "volumes"), name), "emptyDir") != nil {
@@ -104,6 +107,11 @@ func hookCommand(mine *running, container object) []string {
 // runHook runs a preStop hook, which dies with its container.
 func (k *kubelets) runHook(alive context.Context, mine *running, container string, words []string) {
 	hook := exec.CommandContext(alive, words[0], words[1:]...)
+	programs := filepath.Join(k.disks, mine.node, "bin")
+	hook.Env = append(os.Environ(), "PATH="+programs+":"+os.Getenv("PATH"))
+	if err := installVirsh(programs); err != nil {
+		hook.Err = err // the hook does not start
+	}
 	hook.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	hook.Cancel = func() error { return syscall.Kill(-hook.Process.Pid, syscall.SIGKILL) }
 	mine.one.guest.tell("prestop-started", container, "")

@@ -20,6 +20,7 @@ const jobWaitLimit = 30 * time.Second // libvirt's wait for another job of the d
 var (
 	errNoVMI        = errors.New("No valid vmi object present in command server request")
 	errNotMigrating = errors.New("failed to cancel migration - vmi is not migrating")
+	errNotRunning   = errors.New("Requested operation is not valid: domain is not running")
 	errJobTimeout   = errors.New("Timed out during operation: cannot acquire state change lock")
 )
 
@@ -102,7 +103,7 @@ func (g *guest) cancelMigration(one *launcher, found bool) error {
 	abort := g.abort
 	g.lock.Unlock()
 	if aborts && abort != nil {
-		abort()
+		abort(errAborted)
 	}
 	return nil
 }
@@ -122,6 +123,9 @@ func (g *guest) signalShutdown(one *launcher, by string) error {
 		if time.Since(begun) > jobWaitLimit {
 			return errJobTimeout
 		}
+	}
+	if by == byHook && textOf(one.parsedDomain(), "Status", "Status") != "Running" {
+		return errNotRunning
 	}
 	g.shutDown(one, by)
 	return nil

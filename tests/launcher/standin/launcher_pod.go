@@ -35,7 +35,7 @@ func launcherSpec(vmi object) object {
 		set(compute, probe, "livenessProbe")
 	}
 	mounts := []any{mount("private", privateFolder), mount("public", "/var/run/kubevirt"),
-		mount("ephemeral-disks", "/var/run/kubevirt-ephemeral-disks"), mount("libvirt-runtime", "/var/run/libvirt"),
+		mount("ephemeral-disks", "/var/run/kubevirt-ephemeral-disks"), mount(libvirtVolume, libvirtFolder),
 		mount("sockets", "/var/run/kubevirt/sockets")}
 	shares, shared := virtiofsContainers(vmi)
 	if len(shares) > 0 {
