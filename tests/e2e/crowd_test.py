@@ -12,7 +12,7 @@ import re
 from collections import Counter
 
 from cluster import moves
-from stories import TAKES, StoryTest, run_stories, seconds_between
+from stories import TAKES, WITH_PLUGIN, StoryTest, run_stories, seconds_between
 
 MOST_CALLS_EACH = 8 + 1  # one read of the pod's Events rules out a failed liveness probe
 
@@ -21,7 +21,7 @@ class CrowdStories(StoryTest):
     """Setup that the tests share with the benchmark."""
 
     # The guest's own time is as by default: with so many at once virt-handler's questions come late too.
-    config = {"evacuation": {"mode": "act"}}
+    config = {"evacuation": WITH_PLUGIN}
 
     def crowd(self, count, **options):
         """Creates that many VMs and waits until the agent has polled all of them. Returns their names."""
@@ -52,7 +52,7 @@ class CrowdTest(CrowdStories):
     # Grace period and reserve are both 30 s above their defaults. A stop is held as long as by default, and a slow
     # machine has 30 s more to shut the guests down. DefaultTimesTest uses the defaults.
     grace = 60
-    config = {"evacuation": {"mode": "act", "reserveSeconds": 40}}
+    config = {"evacuation": {**WITH_PLUGIN, "reserveSeconds": 40}}
 
     def test_1_from_mark_to_eviction(self):
         names = self.crowd(120, strategy="External", node="n2", grace=self.grace)

@@ -7,7 +7,7 @@ usage: escalation_test.py BIN LAUNCHERS BED [unittest options]
 environment: SCOUT_BED, if given, is the bed
 """
 
-from stories import LONGER_THAN_ANY, RESERVE, TAKES, WRITES, StoryTest, TwoReplicasTest, run_stories
+from stories import LONGER_THAN_ANY, RESERVE, TAKES, WITH_PLUGIN, WRITES, StoryTest, TwoReplicasTest, run_stories
 
 POLICIES = "/apis/migrations.kubevirt.io/v1alpha1/migrationpolicies"
 SCOUT_CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
@@ -31,7 +31,7 @@ class FastGuests:
 
 
 class EscalationTest(FastGuests, StoryTest):
-    config = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE, "escalation": "pause"}}
+    config = {"evacuation": {**WITH_PLUGIN, "reserveSeconds": RESERVE, "escalation": "pause"}}
 
     def test_01_its_move_has_a_policy_of_its_own_and_ends_in_time(self):
         self.policy("ordinary", bandwidthPerMigration="64Mi")
@@ -68,7 +68,7 @@ class EscalationTest(FastGuests, StoryTest):
 
 
 class PostCopyTest(FastGuests, TwoReplicasTest):
-    config = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE, "escalation": "post-copy"}}
+    config = {"evacuation": {**WITH_PLUGIN, "reserveSeconds": RESERVE, "escalation": "post-copy"}}
 
     def labels_of(self, selectors):
         return {(kind, key, value) for kind, labels in selectors.items() for key, value in labels.items()}

@@ -20,7 +20,7 @@ import monitoring
 import overlays
 from cluster import SPACE, moves, vmis
 from prometheus_server import PATIENCE, WithPrometheus, pod_targets
-from stories import LONGER_THAN_ANY, TAKES, TwoReplicasTest, run_stories
+from stories import LONGER_THAN_ANY, TAKES, WITH_PLUGIN, TwoReplicasTest, run_stories
 
 CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
 
@@ -95,7 +95,7 @@ class MonitoringTest(WithPrometheus, TwoReplicasTest):
         self.until(lambda: not self.firing(), PATIENCE)
 
     def test_2_vms_that_are_unprotected_or_stopped(self):
-        self.api.merge(CONFIG, {"spec": {"evacuation": {"mode": "act", "reserveSeconds": 4}}})
+        self.api.merge(CONFIG, {"spec": {"evacuation": {**WITH_PLUGIN, "reserveSeconds": 4}}})
         self.until(super().hooks_are_there, PATIENCE)
         self.vm("pinned", strategy="None")
         (uid,) = self.read("pinned")["status"]["activePods"]

@@ -21,6 +21,7 @@ WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/
 class PreStopStory(StoryTest):
     nodes = ("n1", "n2")
     gates = ()
+    config: ClassVar[dict] = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE}}
     # Unscraped dirty rates, and a failed target pod that blocks KubeVirt's retry.
     standin_options = ("--scrape-time=0s", "--failed-target-time=3s")
 

@@ -15,10 +15,13 @@ from cluster import ClusterTest, Service, moves, vmis
 
 PLUGIN = "/apis/plugin.kubevirt.io/v1alpha1/plugins/virt-scout"
 RESERVE = 4  # seconds
+# The Plugin holds a launcher that gets SIGTERM without a preStop hook, as by the stand-in's command `mark`.
+WITH_PLUGIN = {"mode": "act", "plugin": "always"}
 # What the stand-in makes of a VM's migrations, by its annotations.
 FAILS = "standin.virt-scout.io/fail-move"
 TAKES = "standin.virt-scout.io/move-seconds"
 WRITES = "standin.virt-scout.io/dirty-mib-per-second"  # of its guest
+STOPS_IN = "standin.virt-scout.io/guest-stop-seconds"
 LONGER_THAN_ANY = "3600"
 
 
@@ -29,7 +32,7 @@ def seconds_between(first, second):
 class StoryTest(ClusterTest):
     """Each story in a namespace of its own."""
 
-    config = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE}}
+    config = {"evacuation": {**WITH_PLUGIN, "reserveSeconds": RESERVE}}
     number = 0
 
     def setUp(self):

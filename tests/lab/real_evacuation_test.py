@@ -15,7 +15,7 @@ import urllib.request
 from hosts import HERE, Lab, missing_part
 
 sys.path.insert(0, str(HERE.parent / "e2e"))
-from stories import StoryTest, run_stories, seconds_between  # noqa: E402
+from stories import WITH_PLUGIN, StoryTest, run_stories, seconds_between  # noqa: E402
 
 import guests  # noqa: E402
 from guests import Guest  # noqa: E402
@@ -35,7 +35,7 @@ esac
 
 class RealEvacuationTest(StoryTest):
     nodes = ("host-a", "host-b")
-    config = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE}}
+    config = {"evacuation": {**WITH_PLUGIN, "reserveSeconds": RESERVE}}
 
     @classmethod
     def setUpClass(cls):

@@ -102,7 +102,7 @@ class DefaultsTest(CauseTest):
         for name in self.scene.launchers:
             with self.subTest(name):
                 self.expect_clean_shutdown(name)
-                self.assertEqual(self.scene.told(name, "acpi")[0]["by"], "agent")
+                self.assertEqual(self.scene.told(name, "acpi")[0]["by"], "hook")
 
     def test_disk(self):
         self.expect_warning_and_clean_shutdown("disk")

@@ -15,7 +15,7 @@ import node
 import options
 import sandbox
 from cache import ROOT, run, say
-from real_cluster import KUBEVIRT, SPACE, RealCluster, is_ready
+from real_cluster import KUBEVIRT, SCOUT_CONFIG, SPACE, RealCluster, is_ready
 from sandbox import until
 from scene import Scene
 
@@ -29,10 +29,10 @@ def configure_kubelets():
     """What docs/guide/protect-vms.md asks for, beyond the nodes' usual settings."""
     node.KUBELET["evictionSoft"]["allocatableMemory.available"] = "100Mi"
     node.KUBELET["evictionSoftGracePeriod"]["allocatableMemory.available"] = "30s"
-    node.KUBELET["evictionMaxPodGracePeriod"] = 300
+    node.KUBELET["evictionMaxPodGracePeriod"] = 500  # the pod of a VM with a grace period of 240 s
     node.KUBELET["shutdownGracePeriodByPodPriority"] = [
         {"priority": priority, "shutdownGracePeriodSeconds": seconds}
-        for priority, seconds in ((0, 300), (1_000_000_000, 20), (2_000_000_000, 10))]
+        for priority, seconds in ((0, 500), (1_000_000_000, 20), (2_000_000_000, 10))]
 
 
 def label_nodes(cluster):
@@ -149,6 +149,7 @@ class HelmTest(unittest.TestCase):
     def uninstall(self):
         self.api.merge(f"{KUBEVIRT}/kubevirt", {"spec": {"configuration": {"developerConfiguration": {
             "featureGates": ["Plugins"]}}}})
+        self.api.merge(SCOUT_CONFIG, {"spec": {"evacuation": {"plugin": "always"}}})
         self.api.make(POLICIES, self.policy("tuned", labels={"virt-scout.io/tune": "true"},
                                             annotations={"virt-scout.io/expires": "2999-01-01T00:00:00Z"}))
         until("the leader has created its Plugin", lambda: self.api.get(PLUGIN))
@@ -174,9 +175,9 @@ class HelmTest(unittest.TestCase):
                               timeout=120, check=False)
         if done.returncode == 2:
             return [{"code": done.stderr}]
-        # The stand-in's launchers have no libvirt.
+        # The stand-in's libvirt sockets refuse the listener.
         return [each for each in json.loads(done.stdout)["findings"]
-                if each["status"] != "ok" and each["code"] != "events-no-socket"]
+                if each["status"] != "ok" and each["code"] != "events-refused"]
 
     def inventory(self):
         """Every object but Events and the VMs' own, and the labels and annotations of nodes and namespaces."""

@@ -84,7 +84,7 @@ def write_product(folder, bin_folder):
 
 
 def write_launcher(file, name, standin):
-    links = dict.fromkeys(("usr/bin/virt-launcher-monitor", "usr/bin/virt-tail", "usr/libexec/virtiofsd",
+    links = dict.fromkeys(("usr/bin/virt-launcher-monitor", "usr/bin/virt-tail", "usr/libexec/virtiofsd", "usr/bin/virsh",
                            "usr/bin/virt-handler", "usr/bin/virt-api", "usr/bin/virt-controller"), "/usr/bin/launchers")
     return write_image(file, name, {"usr/bin/launchers": standin}, links)
 

@@ -32,7 +32,7 @@ KUBELET = {
                      "allocatableMemory.available": str(CAPACITY - SOFT_MEMORY)},
     "evictionSoftGracePeriod": {"memory.available": "1s", "allocatableMemory.available": "1s", "nodefs.available": "1s"},
     "evictionHard": {"memory.available": str(CAPACITY - HARD_MEMORY), "nodefs.available": str(HARD_DISK)},
-    "evictionMaxPodGracePeriod": 120, "evictionPressureTransitionPeriod": "1s", "volumeStatsAggPeriod": "5s"}
+    "evictionMaxPodGracePeriod": 200, "evictionPressureTransitionPeriod": "1s", "volumeStatsAggPeriod": "5s"}
 
 CONTAINERD = f"""version = 2
 [plugins."io.containerd.grpc.v1.cri"]

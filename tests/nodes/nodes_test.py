@@ -103,16 +103,14 @@ class BeforeInstallTest(NodesTest):
 
 
 class DeadAgentTest(NodesTest):
-    """A stop goes on without the agent. The delay is printed; it should be 5 s at most."""
+    """The hook shuts the guest down without the agent: after 3 s, or at the deadline if it was armed."""
 
     def expect_stop_goes_on(self, name, since, what):
         self.expect_clean_shutdown(name)
-        sigterm, button = self.await_sigterm(name), self.scene.told(name, "acpi")[0]
-        order = self.scene.told(name, "sigterm", "acpi", "guest-stopped")
-        self.assertLess(order.index(sigterm), order.index(button))
+        button = self.scene.told(name, "acpi")[0]
+        self.assertEqual(button["by"], "hook")
         self.assertEqual(self.scene.pod_events(name, "FailedPreStopHook"), [])
-        say(f"{name}: SIGTERM {seconds_since(since, sigterm):.1f} s and power button "
-            f"{seconds_since(since, button):.1f} s after {what}")
+        say(f"{name}: power button {seconds_since(since, button):.1f} s after {what}")
 
     def test_killed_before_the_stop(self):
         self.scene.add_vm("vm")
@@ -138,11 +136,13 @@ class FaultTest(NodesTest):
     """Ways in which a VM was lost, or a user was told too little."""
 
     def test_hard_threshold_during_a_soft_eviction(self):
-        self.scene.add_vm("vm", move_seconds=12)
+        """The kubelet evicts no other pod during a hold, so the hold ends although the migration would fit."""
+        self.scene.add_vm("vm", move_seconds=60)
         self.scene.await_protection("vm")
         until("the kubelet evicts", lambda: self.scene.pass_soft_memory() or self.scene.pod_events("vm", "Evicted"))
+        self.scene.await_event("vm", "move-started")
         self.scene.await_ends(self.scene.pass_hard_memory)
-        self.expect_moved("vm")
+        self.expect_clean_shutdown("vm")
 
     def test_ephemeral_storage_limit(self):
         """The kubelet gives 2 s. The guest needs them for its shutdown."""
