@@ -29,7 +29,7 @@ class Outage:
             self.addCleanup(self.restart, name)
 
 
-class PluginTest(Outage, deployment.Deployment):
+class PluginTest(Outage, deployment.PluginDeployment):
     def test_the_next_leader_releases_a_stop_that_no_leader_has_heard_of(self):
         plan = Plan("plugin", "unreported", "n1", "1")
         self.workload.create(plan)
@@ -41,8 +41,6 @@ class PluginTest(Outage, deployment.Deployment):
 
 
 class DeadlinesTest(Outage, deployment.Deployment):
-    gates = ()  # the Plugin would hold the stop for a dead agent
-
     def begin_migration(self, name):
         plan = Plan("prestop", name, "n1", LONGER_THAN_ANY)
         self.workload.create(plan)
@@ -62,7 +60,7 @@ class DeadlinesTest(Outage, deployment.Deployment):
         self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
         self.until(lambda: self.has_event(plan, "EvacuationGivenUp"))
 
-    def test_the_next_leader_does_not_wait_for_a_dead_agent_past_the_deadline(self):
+    def test_the_agent_and_the_leader_end_just_before_the_deadline(self):
         plan = self.begin_migration("late-takeover")
         self.until(lambda: self.has_event(plan, "EvacuationBegan"))
         leader = self.leader()
@@ -73,7 +71,7 @@ class DeadlinesTest(Outage, deployment.Deployment):
         self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
         self.assertFalse(self.workload.stop_of(plan).is_late)
 
-    def test_the_agent_aborts_without_a_leader(self):
+    def test_a_migration_is_aborted_without_a_leader(self):
         plan = self.begin_migration("no-leader")
         self.kill(*self.replicas)
         self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")

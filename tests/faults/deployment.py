@@ -14,14 +14,14 @@ from typing import ClassVar
 from cluster import SPACE, ClusterTest
 from network import Link
 from schedule import NODES
+from stories import PLUGIN, WITH_PLUGIN
 
-PLUGIN = "/apis/plugin.kubevirt.io/v1alpha1/plugins/virt-scout"
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/virt-scout-grace"
 VALIDATION = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/virt-scout-policies"
 TRUST = f"/api/v1/namespaces/{SPACE}/configmaps/virt-scout-ca"
 # What a call raises while its server is down or starting. Api.get() asserts on the status.
 OUTAGE = (OSError, http.client.HTTPException, AssertionError, ValueError, IndexError)
-# One namespace for each way to hold a stop. The webhook skips the second.
+# One namespace for each way to hold a stop. The webhook skips the second, which only PluginDeployment protects.
 SPACES = ("prestop", "plugin")
 PROBE_SECONDS, PROBE_FAILURES = 5, 3  # the Deployment's readiness probe
 
@@ -179,16 +179,36 @@ class Deployment(ClusterTest):
                     (cls.state / "ca.new").replace(cls.state / "ca.crt")
 
     @classmethod
+    def adds_hooks(cls):
+        pod = {"apiVersion": "v1", "kind": "Pod",
+               "metadata": {"name": "virt-launcher-probe", "labels": {"kubevirt.io": "virt-launcher"}},
+               "spec": {"containers": [{"name": "compute", "image": "none"}]}}
+        return "lifecycle" in cls.api.make("/api/v1/namespaces/prestop/pods?dryRun=All", pod)["spec"]["containers"][0]
+
+    @classmethod
+    def is_plugin_settled(cls):
+        """KubeVirt has the gate, but the default settings use no Plugin."""
+        return cls.api.get(PLUGIN) is None
+
+    @classmethod
     def is_protecting(cls):
-        """Every daemon is ready, every agent has a leader, and the Plugin covers every node."""
+        """Every daemon is ready, every agent has a leader, and new launchers get the hook."""
         try:
-            plugin = cls.api.get(PLUGIN)
+            covered = cls.adds_hooks() and cls.is_plugin_settled()
             pages = {name: cls.fetch(name, "/readyz") for name in cls.commands}
             connected = all("\nvirt_scout_agent_aggregator_connected 1" in cls.fetch(node, "/metrics")
                             for node in cls.nodes)
         except OUTAGE:
             return False
-        covered = "Plugins" not in cls.gates or (plugin is not None and not any(
-            f'"{node}"' in plugin["spec"]["nodeHooks"][0]["condition"] for node in cls.nodes))
         return (covered and connected and not any(cls.failed_probes.values())
                 and all("VMs are migrated when" in pages[node] for node in cls.nodes))
+
+
+class PluginDeployment(Deployment):
+    config: ClassVar[dict] = Deployment.config | {"evacuation": WITH_PLUGIN}
+
+    @classmethod
+    def is_plugin_settled(cls):
+        plugin = cls.api.get(PLUGIN)
+        return plugin is not None and not any(
+            f'"{node}"' in plugin["spec"]["nodeHooks"][0]["condition"] for node in cls.nodes)

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What must hold throughout a fault run. Each check takes a recorded history and returns its violations."""
 
-import itertools
 import math
 import statistics
 import time
-from collections import Counter
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -17,12 +15,11 @@ ENDS = (*ARRIVALS, *GUEST_ENDS)
 
 # KubeVirt's and virt-scout's defaults, in seconds (docs/design/evacuation.md).
 VM_GRACE = 30
-POD_GRACE = VM_GRACE + 30
+POD_GRACE = VM_GRACE + 50  # with the hook
 LAUNCHER_GRACE = VM_GRACE + 15
-RESERVE = 10
-TOLERANCE = 2  # agents and hooks poll once a second
-ABORT = 3  # the abort of a migration is due this long before the deadline
-RENEWAL_OVERDUE = 3  # a leader renews its Lease every 2 s
+PLUGIN_RESERVE = 10
+TOLERANCE = 2  # agents poll once a second
+ABORT = 4  # the hook aborts a migration this long before the deadline
 
 MIN_QUIET_STOPS = 30
 Period = tuple[float, float]  # seconds since the epoch
@@ -78,7 +75,7 @@ class Stop:
 
     vmi: str
     node: str
-    mechanism: str  # prestop or plugin
+    mechanism: str  # prestop, plugin, or none if the pod was created while the webhook was unreachable
     can_migrate: bool  # its migration is short enough
     created: float
     began: float
@@ -95,7 +92,8 @@ class Stop:
 
     @property
     def is_late(self) -> bool:
-        return self.end not in ARRIVALS and (self.end != "guest-stopped" or self.shutdown > self.deadline + TOLERANCE)
+        limit = self.deadline + (TOLERANCE if self.mechanism == "plugin" else 0)
+        return self.end not in ARRIVALS and (self.end != "guest-stopped" or self.shutdown > limit)
 
 
 def time_of(event: dict) -> float:
@@ -104,6 +102,9 @@ def time_of(event: dict) -> float:
 
 def loss_of(events: list[dict], source: str) -> str:
     """The first event that ends the guest in another pod, or that ends the VMI although the guest has left."""
+    if any(each["event"] == "acpi" and each["object"] == source for each in events):
+        # The guest may finish this shutdown on a target.
+        events = [each for each in events if each["event"] == "guest-killed"]
     left = not any(each["event"] in GUEST_ENDS and each["object"] == source for each in events)
     for each in events:
         if each["event"] in GUEST_ENDS and each["object"] != source:
@@ -115,7 +116,8 @@ def loss_of(events: list[dict], source: str) -> str:
     return ""
 
 
-def stop_of(events: list[dict], can_migrate: bool = False, deleted: float = math.inf) -> Stop | None:
+def stop_of(events: list[dict], can_migrate: bool = False, deleted: float = math.inf,
+            has_plugin: bool = False) -> Stop | None:
     """The first stop of a pod that ran the VMI's guest. `deleted` is when the workload deleted the VMI."""
     targets = {each["object"] for each in [each for each in events if each["event"] == "launcher-started"][1:]}
     arrived = next((time_of(each) for each in events if each["event"] == "moved"), math.inf)
@@ -130,12 +132,14 @@ def stop_of(events: list[dict], can_migrate: bool = False, deleted: float = math
         return next((time_of(each) for each in own if each["event"] == kind), math.inf)
 
     began = time_of(first)
-    deadline = min(began + POD_GRACE, when("sigterm") + LAUNCHER_GRACE) - RESERVE
+    hooked = first["event"] == "prestop-started"
+    mechanism = "prestop" if hooked else "plugin" if has_plugin else "none"
+    killed_at = min(began + POD_GRACE, when("sigterm") + LAUNCHER_GRACE)
+    deadline = killed_at - (PLUGIN_RESERVE if mechanism == "plugin" else VM_GRACE)
     vetoes = [each for each in later if each.get("answer") == "veto" and each["node"] == first["node"]]
     holds = [time_of(each) for each in vetoes if "FailedPrecondition" in each["text"]]  # an agent's own
-    hooked = first["event"] == "prestop-started"
     end = next((each for each in later if each["event"] in ARRIVALS or (each in own and each["event"] in ENDS)), None)
-    return Stop(first["vmi"], first["node"], "prestop" if hooked else "plugin", can_migrate, time_of(events[0]), began,
+    return Stop(first["vmi"], first["node"], mechanism, can_migrate, time_of(events[0]), began,
                 deadline, held_until=max([when("prestop-ended") if hooked else began, *holds]), shutdown=when("acpi"),
                 ended=time_of(end) if end else math.inf, end=end["event"] if end else "",
                 loss=loss_of([each for each in later if time_of(each) < deleted], first["object"]))
@@ -151,31 +155,17 @@ def overlap(*periods: Period) -> bool:
     return max(began for began, _ in periods) < min(ended for _, ended in periods)
 
 
-def leaderless_periods(leases, outages) -> list[Period]:
-    """The times from a missed renewal of the Lease to the next renewal. Only those that a fault explains count."""
-    renewals = sorted(datetime.fromisoformat(lease["spec"]["renewTime"]).timestamp()
-                      for _, lease in leases if lease and lease["spec"].get("holderIdentity"))
-    faults = [(each.began, each.ended) for each in outages if each.target in ("leader", "apiserver", "etcd")]
-    return [(last + RENEWAL_OVERDUE, following) for last, following in itertools.pairwise(renewals)
-            if following > last + RENEWAL_OVERDUE and any(overlap((last, following), fault) for fault in faults)]
+def late_shutdowns(stops: list[Stop]) -> list[str]:
+    """A guest that stays after a hold gets its whole grace period and is not killed, whatever has failed."""
+    return [f"{stop} did not get its whole grace period" for stop in stops if stop.is_late and stop.mechanism != "none"]
 
 
-def is_excused(node: str, deadline: float, outages, leaderless: list[Period]) -> bool:
-    """The node's agent was dead or paused and there was no leader, both at one moment when the abort was due."""
-    return any(overlap((deadline - ABORT, deadline), (each.began, each.ended), period)
-               for each in outages for period in leaderless
-               if (each.target, each.name) == ("agent", node) and each.action in ("kill", "pause"))
-
-
-def excused_stops(stops: list[Stop], outages, leaderless: list[Period]) -> list[Stop]:
-    return [stop for stop in stops
-            if stop.is_late and stop.end and is_excused(stop.node, stop.deadline, outages, leaderless)]
-
-
-def late_shutdowns(stops: list[Stop], outages, leaderless: list[Period]) -> list[str]:
-    """A guest that is not migrated is asked to shut down by the deadline and is not killed, unless it is excused."""
-    excused = excused_stops(stops, outages, leaderless)
-    return [f"{stop} was not asked to shut down in time" for stop in stops if stop.is_late and stop not in excused]
+def disturbed_stops(stops: list[Stop], writes) -> list[str]:
+    """A pod without the hook stops as on stock KubeVirt. Only a veto or a migration could delay its shutdown."""
+    evacuated = {f"{each['metadata']['namespace']}/{each['spec']['vmiName']}" for _, each in writes
+                 if each and not each["metadata"]["name"].startswith(USER_PREFIX)}
+    return [f"{stop.vmi} had no hook, but was held or evacuated" for stop in stops
+            if stop.mechanism == "none" and (stop.held_until > stop.began or stop.vmi in evacuated)]
 
 
 def lost_guests(stops: list[Stop]) -> list[str]:
@@ -234,10 +224,10 @@ def growth(processes: dict[str, list[Sample]]) -> list[str]:
 
 
 def gaps(kinds, outages, stops: list[Stop], authorities: int, certificates: int) -> list[str]:
-    """A run proves nothing unless every fault happened, both mechanisms saved VMs and certificates rotated."""
+    """A run proves nothing unless every fault happened, hooks saved and shut down VMs, and certificates rotated."""
     happened = {(each.target, each.action) for each in outages}
-    saved = Counter(stop.mechanism for stop in stops if stop.end == "moved")
+    ends = {stop.end for stop in stops if stop.mechanism == "prestop"}
     return ([f"the run did not {action} the {target}" for target, action in kinds if (target, action) not in happened]
-            + [f"no VM was saved by the mechanism {name}" for name in ("prestop", "plugin") if not saved[name]]
+            + [f"no stop with the hook ended as {end}" for end in ("moved", "guest-stopped") if end not in ends]
             + [f"expected at least 3 CAs, found {authorities}"] * (authorities < 3)
             + [f"expected at least 3 serving certificates, found {certificates}"] * (certificates < 3))

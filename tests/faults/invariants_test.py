@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each check of the fault run accepts a good history and catches a bad one."""
 
-import itertools
 import socket
 import unittest
 from dataclasses import replace
@@ -34,12 +33,12 @@ def veto(seconds, text="node hook PreVMStop failed with FailedPrecondition: migr
     return event(seconds, "hook", object="virt-scout", answer="veto", text=text)
 
 
-def stop(*events):
-    return invariants.stop_of([event(-5, "launcher-started"), *events])
+def stop(*events, has_plugin=True):
+    return invariants.stop_of([event(-5, "launcher-started"), *events], has_plugin=has_plugin)
 
 
 def prestop(released, *more):
-    """Its deadline is at 50 s, or 35 s after an early release."""
+    """Its deadline is at 50 s, or 15 s after an early release."""
     return stop(event(0, "prestop-started"), event(released, "prestop-ended"), event(released, "sigterm"), *more)
 
 
@@ -47,14 +46,8 @@ def shutdown(seconds):
     return event(seconds, "acpi"), event(seconds + 2, "guest-stopped")
 
 
-def renewals(last, following):
-    """A Lease that is renewed every 2 s, except between the two times."""
-    times = [*range(last, -100, -2), *range(following, 200, 2)]
-    return [("lease", {"spec": {"holderIdentity": "first", "renewTime": event(at, "")["time"]}}) for at in sorted(times)]
-
-
-def record(outages, stops, spells=(), leases=()):
-    return Record(outages, spells, stops, {"migrations": [], "nodes": [], "leases": leases, "secrets": []}, {}, 0)
+def record(outages, stops, spells=()):
+    return Record(outages, spells, stops, {"migrations": [], "nodes": [], "leases": [], "secrets": []}, {}, 0)
 
 
 class MigrationsTest(unittest.TestCase):
@@ -89,7 +82,7 @@ class LabelsTest(unittest.TestCase):
 
 class DeadlinesTest(unittest.TestCase):
     def test_the_earlier_limit_is_the_deadline(self):
-        self.assertEqual([prestop(40).deadline, prestop(4).deadline, stop(event(0, "sigterm")).deadline], [50, 39, 35])
+        self.assertEqual([prestop(40).deadline, prestop(4).deadline, stop(event(0, "sigterm")).deadline], [50, 19, 35])
 
     def test_a_prestop_hook_past_the_deadline(self):
         self.assertEqual(invariants.overlong_holds([prestop(50, *shutdown(50))]), [])
@@ -106,59 +99,21 @@ class DeadlinesTest(unittest.TestCase):
         self.assertIsNone(stop(event(0, "launcher-started", object="target"), event(1, "sigterm", object="target")))
 
     def test_late_killed_and_unfinished_guests(self):
-        self.assertEqual(invariants.late_shutdowns([prestop(49, *shutdown(50)), prestop(9, event(9, "moved"))], [], []), [])
-        for ending in (shutdown(55), [event(60, "guest-killed")], [event(50, "acpi"), event(51, "guest-killed")], []):
-            self.assertTrue(invariants.late_shutdowns([prestop(49, *ending)], [], []), ending)
+        self.assertEqual(invariants.late_shutdowns([prestop(49, *shutdown(50)), prestop(9, event(9, "moved"))]), [])
+        for ending in (shutdown(50.5), [event(60, "guest-killed")], [event(50, "acpi"), event(51, "guest-killed")], []):
+            self.assertTrue(invariants.late_shutdowns([prestop(49, *ending)]), ending)
 
+    def test_no_fault_excuses_a_kill(self):
+        outages = [Outage(target, action, "n1", 0, 100) for target, action in KINDS]
+        violations = record(outages, [prestop(49, event(80, "guest-killed"))]).violations()
+        self.assertTrue([each for each in violations if each.startswith("ns/vm (")])
 
-class ExcuseTest(unittest.TestCase):
-    """The guest runs on n1. Its abort is due at 47 s, and its deadline is at 50 s."""
-
-    killed = prestop(49, event(60, "guest-killed"))
-    no_agent = Outage("agent", "kill", "n1", 40, 55)
-    no_leader = Outage("leader", "kill", "first", 40, 55)
-
-    def is_excused(self, outages, no_renewals=(40, 55), guest=killed):
-        run = record(outages, [guest], leases=renewals(*no_renewals))
-        excused = not any(each.startswith("ns/vm (") for each in run.violations())
-        self.assertEqual(sum(line.startswith("EXCUSED: ns/vm ") for line in run.summary()), excused)
-        return excused
-
-    def test_only_its_dead_or_paused_agent_together_with_no_leader(self):
-        faults = [Outage(target, action, name, 40, 55) for target, action in KINDS for name in ("n1", "n2")]
-        for first, second in itertools.product(faults, repeat=2):
-            expected = any((one.target, one.name) == ("agent", "n1") and one.action != "partition"
-                           and other.target in ("leader", "apiserver", "etcd")
-                           for one, other in ((first, second), (second, first)))
-            self.assertEqual(self.is_excused([first, second]), expected, (first, second))
-
-    def test_both_at_the_same_moment_when_the_abort_is_due(self):
-        for agent, leader, expected in (
-                ((10, 48), (10, 48), True), ((49, 70), (44, 70), True),
-                ((10, 46), (10, 70), False), ((10, 70), (10, 46), False),
-                ((51, 70), (10, 70), False), ((10, 70), (48, 70), False), ((10, 48), (46, 70), False)):
-            outages = [Outage("agent", "pause", "n1", *agent), Outage("leader", "pause", "first", *leader)]
-            self.assertEqual(self.is_excused(outages, leader), expected, (agent, leader))
-
-    def test_the_lease_decides_how_long_there_is_no_leader(self):
-        self.assertFalse(self.is_excused([self.no_agent, self.no_leader], no_renewals=(40, 44)))
-        self.assertTrue(self.is_excused([self.no_agent, Outage("leader", "kill", "first", 35, 36)], (34, 52)))
-
-    def test_a_leader_that_stops_by_itself_is_no_excuse(self):
-        self.assertFalse(self.is_excused([self.no_agent, Outage("leader", "kill", "first", 10, 20)]))
-
-    def test_an_unfinished_stop_is_never_excused(self):
-        self.assertFalse(self.is_excused([self.no_agent, self.no_leader], guest=prestop(49)))
-
-    def test_the_schedule_rarely_allows_the_excuse(self):
-        """Even if each takeover takes 20 s."""
-        for seed in range(10):
-            outages = [Outage(each.target, each.action, each.node, each.at, each.at + each.seconds)
-                       for lane in make_lanes(seed, 600) for each in lane]
-            leaderless = [(each.began, each.began + max(20, each.ended - each.began))
-                          for each in outages if each.target in ("leader", "apiserver", "etcd")]
-            excused = [invariants.is_excused(name, at, outages, leaderless) for at in range(600) for name in NODES]
-            self.assertLess(sum(excused), 0.1 * len(excused))
+    def test_a_stop_without_the_hook_is_left_to_kubevirt(self):
+        plain = stop(event(0, "sigterm"), event(45, "guest-killed"), has_plugin=False)
+        self.assertEqual(invariants.late_shutdowns([plain]), [])
+        self.assertEqual(invariants.disturbed_stops([plain], [migration("user-vm", "Running")]), [])
+        self.assertTrue(invariants.disturbed_stops([plain], [migration("a", "Pending")]))
+        self.assertTrue(invariants.disturbed_stops([stop(event(0, "sigterm"), veto(1), has_plugin=False)], []))
 
 
 class LossTest(unittest.TestCase):
@@ -166,7 +121,7 @@ class LossTest(unittest.TestCase):
     def check(*events, deleted=30):
         history = [event(-5, "launcher-started"), event(0, "sigterm"), *events]
         outages = [Outage("agent", "kill", "n1", 0, 60), Outage("leader", "kill", "first", 0, 60)]
-        run = record(outages, [invariants.stop_of(history, deleted=deleted)], leases=renewals(0, 60))
+        run = record(outages, [invariants.stop_of(history, deleted=deleted)])
         return [each for each in run.violations() if "was lost" in each]
 
     def test_a_guest_or_a_vmi_that_ends_after_the_switch(self):
@@ -178,6 +133,11 @@ class LossTest(unittest.TestCase):
     def test_the_owners_deletion_is_no_loss(self):
         self.assertEqual(self.check(event(10, "moved"), event(32, "guest-stopped", object="target"),
                                     event(33, "phase", phase="Succeeded")), [])
+
+    def test_a_guest_that_is_copied_during_its_shutdown_must_finish_it(self):
+        copied = event(3, "acpi"), event(10, "moved")
+        self.assertEqual(self.check(*copied, event(23, "guest-stopped", object="target")), [])
+        self.assertTrue(self.check(*copied, event(12, "guest-killed", object="target")))
 
     def test_a_shutdown_on_the_source_is_no_loss(self):
         self.assertEqual(self.check(*shutdown(10), event(13, "phase", phase="Succeeded")), [])
@@ -231,8 +191,8 @@ class CoverageTest(unittest.TestCase):
 
     def test_a_complete_run_passes(self):
         outages = [Outage(target, action, "", 0, 1) for target, action in KINDS]
-        saved = [prestop(5, event(5, "moved")), stop(event(0, "sigterm"), event(5, "moved"))]
-        self.assertEqual(invariants.gaps(KINDS, outages, saved, 3, 3), [])
+        stops = [prestop(5, event(5, "moved")), prestop(46, *shutdown(46))]
+        self.assertEqual(invariants.gaps(KINDS, outages, stops, 3, 3), [])
 
 
 class ScheduleTest(unittest.TestCase):

@@ -21,7 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e"))
 
 from certificates import Certificates
 from cluster import ROOT, moves, vmis
-from deployment import SPACES, Deployment
+from deployment import Deployment
 from history import read_history
 from injector import Injector
 from invariants import ENDS, MIN_QUIET_STOPS, Period
@@ -97,11 +97,10 @@ class FaultRun:
         self.log("the quiet spell ends")
 
     def finish(self) -> None:
-        """Each mechanism saves a VM on each node, and nothing is left behind."""
-        for space in SPACES:
-            together(*((self.expect_migration, Plan(space, f"last-{node}", node, "1")) for node in NODES))
-        Deployment.until(lambda: not any(Deployment.api.get(kind(space))["items"]
-                                         for kind in (vmis, moves, pods) for space in SPACES), RECOVERY_LIMIT)
+        """The hook saves a VM on each node, and nothing is left behind."""
+        together(*((self.expect_migration, Plan("prestop", f"last-{node}", node, "1")) for node in NODES))
+        Deployment.until(lambda: not any(Deployment.api.get(kind("prestop"))["items"] for kind in (vmis, moves, pods)),
+                         RECOVERY_LIMIT)
 
     def expect_migration(self, plan: Plan) -> None:
         end = self.workload.play(plan)
@@ -130,8 +129,7 @@ class FaultRun:
         print(f"machine: {os.cpu_count()} cores, highest load {self.usage.highest_load:.1f}, "
               f"longest stall {self.usage.longest_stall:.1f} s")
         (Deployment.state / "record.log").write_text(json.dumps(
-            {key: value for key, value in dataclasses.asdict(record).items() if key != "history"}
-            | {"leaderless": record.leaderless()}))
+            {key: value for key, value in dataclasses.asdict(record).items() if key != "history"}))
         return problems + record.violations()
 
 

@@ -16,7 +16,9 @@ from stories import run_stories
 from workload import BARELY_TOO_SLOW, MEASURABLE, UNMEASURABLE, Plan, Workload
 
 
-class SlotsTest(deployment.Deployment):
+class SlotsTest(deployment.PluginDeployment):
+    """The Plugin gives a VM an earlier deadline than the hook does."""
+
     def setUp(self):
         self.until(self.is_protecting, 180)
         self.workload = Workload(self)

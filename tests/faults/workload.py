@@ -12,13 +12,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from cluster import moves, vmis
-from deployment import OUTAGE, SPACES
+from deployment import OUTAGE
 from invariants import ENDS, POD_GRACE, USER_PREFIX, VM_GRACE, Stop, stop_of
 from schedule import NODES
-from stories import FAILS, LONGER_THAN_ANY, TAKES
+from stories import FAILS, LONGER_THAN_ANY, STOPS_IN, TAKES
 
 LINGER = 20  # seconds; a late command could still start another migration of the VM
 WAIT_LIMIT = 300
+SHUTDOWN = 2 * VM_GRACE // 3  # seconds that a guest needs
 SHORT_MIGRATION = 8  # seconds; it fits even if its first attempt fails
 BARELY_TOO_SLOW = "55"  # seconds
 # The agent takes 64 MiB of QEMU's memory for its overhead. So it sees nothing left to copy in a guest of that size,
@@ -49,15 +50,15 @@ def plans(seed: int, worker: int):
     rng = random.Random(f"{seed}/{worker}")
     for number in itertools.count():
         seconds = rng.choices([str(rng.randint(1, SHORT_MIGRATION)), BARELY_TOO_SLOW, LONGER_THAN_ANY], [8, 1, 1])[0]
-        yield Plan(rng.choice(SPACES), f"vm-{worker}-{number}", rng.choice(NODES), seconds,
+        yield Plan("prestop", f"vm-{worker}-{number}", rng.choice(NODES), seconds,
                    rng.choices(["evict", "delete", "migrate"], [2, 1, 1])[0], rng.random() < 0.15)
 
 
 def fit_one_node(vms: list[Plan]) -> bool:
-    """Whether the 32 s of a stop suffice for each short migration, while a slow one blocks one of the two slots.
+    """Whether the 46 s of a stop suffice for each short migration, while a slow one blocks one of the two slots.
 
     An attempt uses a slot for up to 13 s, and KubeVirt fills a free slot within 5 s. So a VM has time to wait for
-    one other VM, or to retry, but not for both.
+    one other VM, or to retry. Both together would leave no margin.
     """
     return len(vms) <= (2 if any(vm.fails_once and vm.can_migrate for vm in vms) else 3)
 
@@ -107,7 +108,8 @@ class Workload:
                 self.changed.notify_all()
 
     def stop_of(self, plan: Plan) -> Stop | None:
-        return stop_of(self.events_of(plan.vmi), plan.can_migrate, self.deleted.get(plan.vmi, math.inf))
+        return stop_of(self.events_of(plan.vmi), plan.can_migrate, self.deleted.get(plan.vmi, math.inf),
+                       has_plugin=plan.space == "plugin")
 
     def play(self, plan: Plan) -> str:
         """Returns the event that ended the stop."""
@@ -127,6 +129,8 @@ class Workload:
 
     def create(self, plan: Plan) -> None:
         notes = {TAKES: plan.seconds} | ({FAILS: "run"} if plan.fails_once else {})
+        if plan.space != "plugin":  # the Plugin leaves a guest only 10 s
+            notes[STOPS_IN] = str(SHUTDOWN)
         self.call("POST", vmis(plan.space), {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
             "metadata": {"name": plan.name, "annotations": notes},
