@@ -352,6 +352,8 @@ outputs:
         withOthers: Bool|null
         mechanism: prestop|plugin|none|unknown
         needsHook kubevirtChecked kubeletChecked: Bool
+        olderHook: Bool|null
+        reserveSeconds: Int|null
         notAgainst: [disk|taint|memory|shutdown]
     notes: [Text]
 
@@ -694,6 +696,8 @@ descriptions:
   Protection.vms.forecast.overheadSeconds: The time to start and finish. It is learned from `overheadSamples` migrations, or else is the default.
   Protection.vms.withOthers: The VM is still protected if all VMs of its node stop at once.
   Protection.vms.needsHook: One migration or restart gives the VM the preStop hook.
+  Protection.vms.olderHook: The preStop hook is from 0.9.0 or earlier. Null if the pod was not read, or if an aggregator of such a release answers.
+  Protection.vms.reserveSeconds: The part of `budgetSeconds` that is kept for the guest's shutdown. Null from an aggregator of 0.9.0 or earlier.
   Protection.vms.notAgainst: Causes under which even a protected VM would not migrate. It may be incomplete unless `kubevirtChecked` is true.
   Protection.vms.kubeletChecked: If false, `verdict` and `notAgainst` ignore the kubelet's settings, which are unknown.
 

@@ -26,9 +26,22 @@ std::string shared_reason(const VmProtection& vm) {
     if (!answer.needed || *answer.needed <= answer.budget.ends) {
         return "more time would not help with the current migration settings";
     }
+    if (vm.reserve_too_long) {
+        return "the guest's shutdown reserve leaves too little of the kubelet's grace period";
+    }
+    if (vm.needs_launcher && answer.budget.limit != migration::StopLimit::kubelet) {
+        return "the grace period of the present launcher pod is too short";
+    }
     return answer.budget.limit == migration::StopLimit::kubelet
                ? "the kubelet's grace period is too short"
                : "the VM's grace period is too short";
+}
+
+/// The fix for the VM with the highest value also suits the others of its group.
+std::chrono::seconds time_to_add(const VmProtection& vm) {
+    constexpr std::chrono::seconds none{0};
+    const bool webhook_adds = vm.answer.budget.limit == migration::StopLimit::pod;
+    return vm.answer.needed.value_or(none) - (webhook_adds ? vm.reserve.value_or(none) : none);
 }
 
 }  // namespace
@@ -45,7 +58,7 @@ std::vector<ProtectionCause> protection_causes(const std::vector<VmProtection>& 
         const bool is_first = group.example == nullptr;
         group.reason = is_first || group.reason == vm.answer.why ? vm.answer.why : reason;
         if (is_first || (verdict == ProtectionVerdict::too_big &&
-                         vm.answer.needed > group.example->answer.needed)) {
+                         time_to_add(vm) > time_to_add(*group.example))) {
             group.example = &vm;
         }
         group.vms.push_back(vm.vmi);

@@ -73,6 +73,8 @@ json::object json_vm(const cluster::VmProtection& vm, const remedy::Advice& advi
     object["withOthers"] = vm.with_others ? json::value(*vm.with_others) : json::value(nullptr);
     object["mechanism"] = json_text(to_string(vm.mechanism));
     object["needsHook"] = vm.needs_hook;
+    object["olderHook"] = vm.older_hook ? json::value(*vm.older_hook) : json::value(nullptr);
+    object["reserveSeconds"] = vm.reserve ? json::value(vm.reserve->count()) : json::value(nullptr);
     auto& causes = object["notAgainst"].emplace_array();
     for (const auto cause : answer.not_against) {
         causes.push_back(json_text(names_of(cause).code));

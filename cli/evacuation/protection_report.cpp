@@ -33,6 +33,9 @@ constexpr std::size_t most_note_lines = 2;
 constexpr std::size_t group_indent = 2;
 constexpr const char* queue_caveat =
     "if all VMs on its node stop at once, others migrate first and it may not finish in time";
+constexpr const char* no_hook_text =
+    "Without the preStop hook, only the KubeVirt plugin can delay the shutdown of {}. The hook "
+    "also works if the plugin is turned off.";
 
 Tone verdict_tone(ProtectionVerdict verdict) {
     switch (verdict) {
@@ -103,12 +106,12 @@ std::string lines_by_text(const VmsByText& groups, std::string_view prefix,
     return out;
 }
 
-/// The fix of the first VM stands for all that have no risks of their own.
+/// The fix of the first VM stands for all that have no risks of their own, unless `per_vm`.
 std::string fix_lines(std::string_view title, const std::vector<remedy::SubjectAdvice>& all,
-                      const TableStyle& style) {
+                      const TableStyle& style, bool per_vm = false) {
     const auto plain =
         std::ranges::find_if(all, [](const auto& each) { return each.advice.risks.empty(); });
-    auto common = remedy::common_advice(all, plain == all.end() ? "" : plain->advice.fix);
+    auto common = remedy::common_advice(all, per_vm || plain == all.end() ? "" : plain->advice.fix);
     if (common.fix.empty()) {
         return {};
     }
@@ -117,7 +120,7 @@ std::string fix_lines(std::string_view title, const std::vector<remedy::SubjectA
     }
     VmsByText details;
     for (const auto& [vm, advice] : all) {
-        if (!advice.risks.empty() && common.fix.find(advice.fix) == std::string::npos) {
+        if ((per_vm || !advice.risks.empty()) && common.fix.find(advice.fix) == std::string::npos) {
             details[advice.fix].emplace_back(vm);
         }
     }
@@ -146,7 +149,8 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms,
         const bool needs_install = context.not_installed && verdict == ProtectionVerdict::no_hook;
         const auto fix = needs_install
                              ? prose("Fix: install virt-scout", style, group_indent, Tone::strong)
-                             : fix_lines("Fix", advice_of_cause(cause, *context.adviser), style);
+                             : fix_lines("Fix", advice_of_cause(cause, *context.adviser), style,
+                                         cause.example->reserve_too_long);
         out += heading_line(verdict, cause.vms.size(), style) +
                lines_by_text({{needs_install ? "" : cause.reason, cause.vms}}, "", style) + fix;
     }
@@ -191,28 +195,26 @@ std::string protected_group(const std::vector<VmProtection>& vms, const TableSty
            lines_by_text(advice, "Recommended for ", style);
 }
 
-/// VMs that lack the preStop hook, unless their group's fix already says so.
+/// Recommends one migration for the VMs that `selects` picks. `text` has a place for their names.
 std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionContext& context,
+                      bool (*selects)(const VmProtection&), std::string_view text,
                       const TableStyle& style) {
     std::vector<std::string> names;
     std::vector<remedy::SubjectAdvice> all;
     for (const auto& vm : vms) {
-        if (vm.needs_hook && !vm.advises_hook) {
+        if (selects(vm)) {
             all.push_back({.subject = vm.vmi,
                            .advice = context.adviser->advise(cluster::hook_remedy(vm.vmi))});
             names.push_back(vm.vmi);
         }
     }
-    if (names.empty()) {
-        return {};
-    }
-    return "\n" +
-           prose(fmt::format("Without the preStop hook, only the KubeVirt plugin can delay the "
-                             "shutdown of {}. The hook also works if the plugin or its feature "
-                             "gate is removed.",
-                             some_names(names, style, most_vm_names)),
-                 style) +
-           fix_lines("Recommended", all, style);
+    const auto line = fmt::format(fmt::runtime(text), some_names(names, style, most_vm_names));
+    return all.empty() ? "" : "\n" + prose(line, style) + fix_lines("Recommended", all, style);
+}
+
+/// Unless its group's fix already says so.
+bool lacks_hook(const VmProtection& vm) {
+    return vm.needs_hook && !vm.advises_hook;
 }
 
 /// The best, expected and worst duration, such as "3/5/22 s".
@@ -341,7 +343,8 @@ std::string protection_report(const ProtectionListing& answer, const ProtectionC
         return out + prose(context.none_found, style);
     }
     out += protection_verdict(vms, context.scope, style) + unprotected_groups(vms, context, style) +
-           protected_group(vms, style) + hook_line(vms, context, style);
+           protected_group(vms, style) + hook_line(vms, context, lacks_hook, no_hook_text, style) +
+           hook_line(vms, context, cluster::relies_on_older_hook, cluster::older_hook_text, style);
     if (style.wide) {
         out += "\n" + vm_table(vms, style) +
                legend_lines(

@@ -120,14 +120,11 @@ bool keep_launcher_flags(json::value& words) {
     return !words.get_array().empty();
 }
 
-/// Keeps only whose preStop command it is.
+/// Keeps only whose preStop command it is, and the version of ours.
 void redact_stop_hook(json::value& lifecycle) {
     if (auto* command = value_in(lifecycle, "/preStop/exec/command")) {
-        const bool ours =
-            std::ranges::any_of(preflight::Json{command}.texts(), [](const std::string& word) {
-                return word.find(kube::stop_hook_marker) != std::string::npos;
-            });
-        command->emplace_array().emplace_back(ours ? kube::stop_hook_marker : redacted);
+        const auto header = kube::stop_hook_header(preflight::Json{command}.texts());
+        command->emplace_array().emplace_back(header.empty() ? redacted : std::string_view{header});
     }
 }
 

@@ -226,9 +226,8 @@ void check_kubelets(const Installation& installation, Check& check) {
             check.add(kubelet_unread(installation, *agent));
         }
     }
-    check.pass(
-        fmt::format("Every kubelet{} gives VMs time to migrate at an eviction and at a shutdown.",
-                    excluded > 0 ? " with an agent" : ""));
+    check.pass(fmt::format("Every kubelet{} waits for VMs at an eviction and at a shutdown.",
+                           excluded > 0 ? " with an agent" : ""));
 }
 
 }  // namespace scout::doctor

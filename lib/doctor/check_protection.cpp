@@ -9,12 +9,14 @@
 #include "base/text/shell_word.h"
 #include "cluster/advice/remedies.h"
 #include "cluster/evacuation/dump_protection.h"
+#include "cluster/evacuation/protection_advice.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 #include "doctor/helm_release.h"
+#include "fleet/collected_kubelets.h"
 #include "migration/evacuation/eviction.h"
 
 namespace scout::doctor {
@@ -105,7 +107,8 @@ Finding needs_hook(const Installation& installation, std::vector<std::string> vm
          .objects = std::move(vms)},
         cluster::hook_remedy);
     const auto* kubevirt = installation.kubevirt;
-    if (finding.fix && kubevirt != nullptr && !installation.settings.evacuation.hooks &&
+    const auto& rules = installation.settings.evacuation;
+    if (finding.fix && kubevirt != nullptr && rules.wants_plugin() && !rules.hooks &&
         cluster::kubevirt_rules(kubevirt).plugins != cluster::GateDefault::absent &&
         std::ranges::none_of(kubevirt->disabled_feature_gates,
                              [](const auto& gate) { return gate == cluster::hooks_gate; })) {
@@ -118,7 +121,7 @@ Finding needs_hook(const Installation& installation, std::vector<std::string> vm
 }
 
 void check_plugin(const Installation& installation, Check& check) {
-    if (installation.settings.evacuation.hooks && !installation.plugin_works()) {
+    if (installation.settings.evacuation.uses_plugin() && !installation.plugin_works()) {
         check.missing(
             "Plugin", cluster::hook_plugin_name,
             {.code = "plugin-missing",
@@ -143,6 +146,58 @@ void check_launcher(const Installation& installation, const cluster::VmProtectio
                    .objects = {vm.vmi},
                    .fix = Fix{.text = "This command shows the reason and the fix for each VM.",
                               .commands = {installation.commands.query("protection -A")}}});
+    }
+}
+
+/// check_kubelets() reports the nodes whose settings are unknown.
+cluster::KubeletWords kubelet_periods(const Input& input) {
+    cluster::KubeletWords periods;
+    for (const auto& [node, agent] :
+         reported_agents(input).value_or(ByName<const fleet::AgentStatus*>{})) {
+        if (const auto& kubelet = agent->kubelet; kubelet && agent->fresh) {
+            periods.emplace(node, fleet::graces_in(*kubelet));
+        }
+    }
+    return periods;
+}
+
+void check_reserves(const Installation& installation, const std::vector<cluster::VmProtection>& vms,
+                    Check& check) {
+    Finding no_time{.code = "vm-no-time",
+                    .status = Severity::warning,
+                    .message = "A VM's shutdown reserve leaves it no time to migrate."};
+    Finding older{.code = "vm-older-hook",
+                  .status = Severity::warning,
+                  .message = fmt::format(cluster::older_hook_text, "a VM")};
+    ByName<remedy::Remedy> remedies;
+    for (const auto& vm : vms) {
+        const bool too_big = vm.answer.verdict == migration::ProtectionVerdict::too_big;
+        if (vm.reserve_too_long || (vm.needs_launcher && too_big)) {
+            no_time.objects.push_back(vm.vmi);
+            remedies.emplace(vm.vmi, cluster::protection_remedy(vm));
+        }
+        if (relies_on_older_hook(vm)) {
+            older.objects.push_back(vm.vmi);
+        }
+    }
+    if (!no_time.objects.empty()) {
+        check.add(with_vm_fix(installation, std::move(no_time),
+                              [&remedies](const std::string& vm) { return remedies.at(vm); }));
+    }
+    if (!older.objects.empty()) {
+        check.add(with_vm_fix(installation, std::move(older), cluster::hook_remedy));
+    }
+}
+
+void check_reserve_annotations(const Input& input, Check& check) {
+    for (const auto& vmi : input.dump.objects.vmis) {
+        if (cluster::is_running(vmi) && cluster::has_invalid_reserve(vmi)) {
+            check.add({.code = "vm-reserve-invalid",
+                       .status = Severity::warning,
+                       .message = fmt::format("On a VM, {}.", cluster::invalid_reserve_text),
+                       .objects = {cluster::full_name(vmi.meta)},
+                       .fix = Fix{.text = "Correct it on the VMI and in the VM's template."}});
+        }
     }
 }
 
@@ -229,8 +284,11 @@ void check_mechanism(const Installation& installation, Check& check) {
     std::vector<std::string> without_hook;
     if (check.has_read("VirtualMachineInstance")) {
         const auto& input = installation.input;
-        for (const auto& vm :
-             cluster::dump_protections(input.dump, {}, !input.why_unread("Plugin"))) {
+        const auto vms = cluster::dump_protections(input.dump, kubelet_periods(input),
+                                                   !input.why_unread("Plugin"));
+        check_reserves(installation, vms, check);
+        check_reserve_annotations(input, check);
+        for (const auto& vm : vms) {
             // A VM that KubeVirt would not migrate gains nothing from a hook.
             if (vm.answer.verdict != migration::ProtectionVerdict::strategy &&
                 vm.answer.verdict != migration::ProtectionVerdict::not_migratable) {

@@ -23,6 +23,20 @@ std::chrono::seconds bounded_seconds(std::int64_t value) {
         std::clamp<std::int64_t>(value, 0, std::numeric_limits<std::int32_t>::max())};
 }
 
+std::shared_ptr<const migration::PressureReport> report_in(const KubeletStatus& kubelet) {
+    auto report = std::make_shared<migration::PressureReport>();
+    report->graces = graces_in(kubelet);
+    if (const auto& delay = kubelet.shutdown_delay) {
+        auto& reported = report->shutdown_delay.emplace();
+        reported.kubelet = bounded_seconds(delay->kubelet_seconds);
+        reported.logind = bounded_seconds(delay->logind_seconds);
+        reported.has_lock = delay->has_lock;
+    }
+    return report;
+}
+
+}  // namespace
+
 migration::KubeletGraces graces_in(const KubeletStatus& kubelet) {
     migration::KubeletGraces graces;
     graces.handler_stops = kubelet.handler_stops_with_vms;
@@ -43,20 +57,6 @@ migration::KubeletGraces graces_in(const KubeletStatus& kubelet) {
     }
     return graces;
 }
-
-std::shared_ptr<const migration::PressureReport> report_in(const KubeletStatus& kubelet) {
-    auto report = std::make_shared<migration::PressureReport>();
-    report->graces = graces_in(kubelet);
-    if (const auto& delay = kubelet.shutdown_delay) {
-        auto& reported = report->shutdown_delay.emplace();
-        reported.kubelet = bounded_seconds(delay->kubelet_seconds);
-        reported.logind = bounded_seconds(delay->logind_seconds);
-        reported.has_lock = delay->has_lock;
-    }
-    return report;
-}
-
-}  // namespace
 
 ToldPressures collected_kubelets(const cluster::Dump& dump) {
     boost::system::error_code error;

@@ -8,7 +8,6 @@ from cluster_builder import Cluster, ago, set_condition, set_phase, uid_of
 from harness import AnswerTest, without
 from sources_test import SourceTest
 
-HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 MIB = 1 << 20
 FINDING_KEYS = ["code", "severity", "subjects", "text", "fix", "cause", "summary", "commands", "affected", "details"]
 FINDING_KEYS += ["actions", "cost", "risks"]
@@ -34,7 +33,7 @@ class HealthyCluster(Cluster):
 
     def vm(self, name, node, gib=1, **options):
         vmi = super().vm(name, node, gib, **options)
-        self.launcher(vmi)["spec"]["containers"][0]["lifecycle"] = HOOK
+        self.add_hook(vmi)
         return vmi
 
     def pinned(self, name, node):

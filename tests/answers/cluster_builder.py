@@ -16,6 +16,8 @@ DRIVER = "block.csi.example.com"
 CONTROLLER = "virtualmachine-controller"
 DEVICES = ("devices.kubevirt.io/kvm", "devices.kubevirt.io/tun", "devices.kubevirt.io/vhost-net")
 PHASES = ("Pending", "Scheduling", "Scheduled", "PreparingTarget", "TargetReady", "Running")
+OLD_HOOK = "# virt-scout: delay SIGTERM while the VM migrates\n"
+HOOK = OLD_HOOK + "# version 3\n"
 
 MODEL_FLAGS = """3dnowprefetch abm adx aes apic arat avx avx2 avx512bw avx512cd avx512dq avx512f avx512vl bmi1 bmi2
     clflush clwb cmov cx16 cx8 de erms f16c fma fpu fsgsbase fxsr hle invpcid lahf_lm lm mca mce mmx movbe mpx msr mtrr
@@ -130,6 +132,15 @@ class Cluster:
     def launcher(self, vmi):
         """The VMI's first launcher pod."""
         return self.get("Pod", f"virt-launcher-{name_of(vmi)}-b7k2p")
+
+    def add_hook(self, vmi, script=HOOK):
+        """Gives the launcher the preStop hook and the grace period that virt-scout's webhooks give a new pod."""
+        grace, annotations = vmi["spec"]["terminationGracePeriodSeconds"], vmi["metadata"].get("annotations", {})
+        launcher = max(grace + 15, int(annotations.get("virt-scout.io/launcher-grace-seconds", 0)))
+        reserve = int(annotations.get("virt-scout.io/reserve-seconds", grace)) if script == HOOK else 10
+        pod = self.launcher(vmi)["spec"]
+        pod["terminationGracePeriodSeconds"] = launcher + 15 + max(reserve - 10, 0)
+        pod["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": ["/bin/bash", "-c", script]}}}
 
     def event(self, subject, reason, message, age, source=CONTROLLER, kind="Warning", count=1, last=None):
         event = self.add("v1", "Event", f"{name_of(subject)}.{0x187C << 48 | len(self.objects):x}", age=age)

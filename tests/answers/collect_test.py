@@ -9,11 +9,10 @@ import unittest
 from datetime import datetime
 
 from api_server import ApiServer
-from cluster_builder import CASCADE_LAKE, Cluster, ago, end_pod, set_condition
+from cluster_builder import CASCADE_LAKE, HOOK, OLD_HOOK, Cluster, ago, end_pod, set_condition
 from harness import AnswerTest, find, load, without
 
 CANARY = "canary-7f3a"
-HOOK = "# virt-scout: delay SIGTERM while the VM migrates\n"
 AT = ("--at", ago(0))
 QUERIES = (
     ("nodes",),
@@ -46,6 +45,7 @@ def busy_cluster():
     compute = cluster.launcher(web)["spec"]["containers"][0]
     compute["command"] = ["virt-launcher-monitor", "--grace-period-seconds", "45"]
     compute["lifecycle"] = {"preStop": {"exec": {"command": ["sh", "-c", HOOK + "sleep 1"]}}}
+    cluster.add_hook(db, OLD_HOOK + "sleep 1")
     failed = cluster.migration(db, "db-1", 3000)
     failed["metadata"]["managedFields"] = [{"manager": "virtctl", "time": ago(3000), "fieldsV1": {"f:spec": {}}}]
     cluster.fail_in_libvirt(failed, "n2", "Live migration failed", 3000)
@@ -151,6 +151,12 @@ class CollectTest(AnswerTest):
             with self.subTest(query):
                 self.expect_live_answer(*query)
         self.assertLessEqual({resource for resource, _ in self.server.requests}, collected)
+
+    def test_the_dump_keeps_the_version_of_a_hook_but_not_its_script(self):
+        self.collect()
+        older = {vm["vmi"]: vm["olderHook"] for vm in self.answer("protection", "-A", "--from", "dump.json")["vms"]}
+        self.assertEqual(older, {"prod/web": False, "prod/db": True, "prod/batch": False})
+        self.assertNotIn("sleep 1", json.dumps(self.items()))
 
     def test_preflight_finds_what_it_finds_in_the_whole_objects(self):
         for name in ("east", "west"):

@@ -188,7 +188,8 @@ class ProtectionTest(DumpTest):
         self.assertLessEqual(len(text.splitlines()), 30)
         self.assertIn("scoutctl where prod/pinned0 --from", text)
         longest = max(vm["neededSeconds"] or 0 for vm in self.ask("protection")["vms"])
-        self.assertIn(f'launcher-grace-seconds: "{longest}"', text)
+        # The pod gets 15 s more than its launcher, and 20 s for the reserve.
+        self.assertIn(f'launcher-grace-seconds: "{longest - 35}"', text)
 
 
 class LiveTest(AnswerTest):

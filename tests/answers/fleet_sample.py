@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 from cluster_builder import CASCADE_LAKE, DAY, NAMESPACE, SKYLAKE, Cluster, name_of, set_condition
-from upgrade_sample import HOOK, ICE_LAKE, dump_text
+from upgrade_sample import ICE_LAKE, dump_text
 
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/fleet/cluster.json.gz"
 NODES = [SKYLAKE] * 6 + [CASCADE_LAKE] * 5 + [ICE_LAKE]
@@ -55,9 +55,7 @@ class Fleet(Cluster):
         vmi = self.vm(name, node_name(node), gib, **options)
         vmi["metadata"]["labels"]["vm.kubevirt.io/name"] = name
         vmi["spec"]["terminationGracePeriodSeconds"] = 600
-        pod = self.launcher(vmi)["spec"]
-        pod["terminationGracePeriodSeconds"] = 630
-        pod["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": HOOK}}}
+        self.add_hook(vmi)
         return vmi
 
     def rwo_disk(self, name, node, gib):

@@ -18,7 +18,6 @@ from harness import AnswerTest
 
 ROOT = Path(__file__).resolve().parents[2]
 UPGRADE = ROOT / "samples/upgrade"
-HOOK = {"preStop": {"exec": {"command": ["sh", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 
 
 class Plugin(AnswerTest):
@@ -114,7 +113,7 @@ class WithoutTheSourceTree(AnswerTest):
     def test_a_config_without_a_status_points_to_doctor(self):
         cluster = Cluster(evictionStrategy="LiveMigrate")
         cluster.nodes("n1", "n2")
-        cluster.launcher(cluster.vm("hooked", "n1"))["spec"]["containers"][0]["lifecycle"] = HOOK
+        cluster.add_hook(cluster.vm("hooked", "n1"))
         cluster.vm("plain", "n1")
         cluster.add("virt-scout.io/v1alpha1", "ScoutConfig", "default", None, spec={"evacuation": {"mode": "act"}})
         for name in ("hooked", "plain"):

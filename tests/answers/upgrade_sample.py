@@ -22,7 +22,6 @@ VMS = [
     ("reports", 5, 8),
     ("build-runner", 6, 8),
 ]
-HOOK = ["/bin/sh", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]
 EMPTY_LISTS = {
     "MigrationPolicy": "migrations.kubevirt.io/v1alpha1",
     "PodDisruptionBudget": "policy/v1",
@@ -43,7 +42,7 @@ def upgrade_cluster():
         vmi["spec"]["terminationGracePeriodSeconds"] = 600
         pod["spec"]["terminationGracePeriodSeconds"] = 630
         if name != "wiki":
-            pod["spec"]["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": HOOK}}}
+            cluster.add_hook(vmi)
 
     pressed = cluster.get("Node", "node-6")
     set_condition(pressed, "MemoryPressure", True, 240, reason="KubeletHasInsufficientMemory", lastHeartbeatTime=ago(0))

@@ -54,6 +54,8 @@ remedy::Remedy protection_remedy(const VmProtection& vm) {
         out.actions.emplace_back(where);
     } else if (verdict == ProtectionVerdict::node_not_ready) {
         out.actions.emplace_back(remedy::scoutctl("describe " + shell_word("node/" + vm.node)));
+    } else if (vm.needs_launcher && verdict == ProtectionVerdict::too_big) {
+        out.actions.emplace_back(remedy::Migrate{.vm = vm.vmi});
     } else if (!vm.advice.empty()) {
         return out;
     } else if (verdict == ProtectionVerdict::not_migratable) {

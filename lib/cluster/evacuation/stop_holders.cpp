@@ -144,8 +144,8 @@ StopHolders::StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* 
                          const kube::Plugin* plugin, bool complete)
     : cluster_obstacle_(
           mode_obstacle(rules, config != nullptr, own_hook(plugin) != nullptr, complete)),
-      plugin_works_(rules.hooks && own_hook(plugin) != nullptr),
-      plugin_unread_(rules.hooks && !plugin_works_ && !complete),
+      plugin_works_(rules.uses_plugin() && own_hook(plugin) != nullptr),
+      plugin_unread_(rules.uses_plugin() && !plugin_works_ && !complete),
       is_down_(config != nullptr && config->conditions.empty()),
       agents_known_(config != nullptr &&
                     kube::find_condition(config->conditions, "Protecting") != nullptr),

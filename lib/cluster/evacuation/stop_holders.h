@@ -24,6 +24,9 @@ inline constexpr const char* down_advice = "run 'scoutctl doctor' to see why vir
 inline constexpr std::string_view get_hook_advice =
     "migrate it once (scoutctl migrate NAMESPACE/VM) or restart it, so that its new launcher gets "
     "the preStop hook";
+inline constexpr std::string_view older_hook_text =
+    "This release's preStop hook is missing from {}. The older hook still holds a stop, but needs "
+    "the agent or the leader to shut the guest down in time.";
 
 struct StopHolder {
     Mechanism mechanism = Mechanism::unknown;
@@ -50,7 +53,7 @@ private:
 
     std::optional<StopHolder> cluster_obstacle_;
     bool plugin_works_ = false;
-    bool plugin_unread_ = false;  ///< the gate is on, and the Plugin may exist
+    bool plugin_unread_ = false;  ///< the Plugin is in use, and may exist
     bool is_down_ = false;       ///< a ScoutConfig exists, and no aggregator has written its status
     bool agents_known_ = false;  ///< the leader has reported which nodes lack an agent
     NodeNames without_agent_;

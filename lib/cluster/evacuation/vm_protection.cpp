@@ -232,7 +232,10 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
     if (around.kubelet != nullptr) {
         facts.kubelet = *around.kubelet;
     }
-    facts.reserve = rules_.reserve;
+    const auto own_reserve = wanted_reserve(vmi.wanted_reserve.view());
+    facts.whole_grace = rules_.whole_grace && !own_reserve && holder.mechanism != Mechanism::plugin;
+    facts.reserve = facts.whole_grace ? migration::whole_reserve(grace_of(vmi))
+                                      : own_reserve.value_or(rules_.reserve);
     if (forecasts_ != nullptr) {
         facts.overhead = forecasts_->history().overhead();
     }
@@ -291,8 +294,15 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
                      .mechanism = holder.mechanism,
                      .needs_hook = holder.needs_hook && could_migrate(vmi, facts.strategy),
                      .kubevirt_checked = around.components != nullptr,
-                     .kubelet_checked = around.kubelet != nullptr};
+                     .kubelet_checked = around.kubelet != nullptr,
+                     .reserve = std::chrono::floor<seconds>(facts.reserve)};
+    out.needs_launcher = needs_new_launcher(facts, out.answer);
+    out.reserve_too_long = fitting_reserve(facts, out.answer).has_value();
+    if (const auto* pod = around.launcher) {
+        out.older_hook = pod->stop_hook == kube::StopHook::ours && !pod->hook_ends_alone;
+    }
     out.answer.why += under_way_text(vmi);
+    out.answer.why += has_invalid_reserve(vmi) ? std::string{"; "} + invalid_reserve_text : "";
     switch (out.answer.verdict) {
         case ProtectionVerdict::no_hook:
             out.advice = holder.advice;

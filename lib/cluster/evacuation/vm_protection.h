@@ -47,7 +47,18 @@ struct VmProtection {
     bool advises_hook = false;      ///< `advice` is only to get the preStop hook
     bool repair_first = false;      ///< virt-scout is down, and adds no hook until it is repaired
     std::string_view target_cause = {};  ///< with no_target: a key in the table of causes
+    bool needs_launcher = false;         ///< `advice` has one migration, for a longer grace period
+    bool reserve_too_long = false;  ///< a period of the kubelet would do with a shorter reserve
+    // An aggregator of 0.9.0 or earlier reports neither of these.
+    std::optional<std::chrono::seconds> reserve = {};  ///< for the guest's shutdown
+    std::optional<bool> older_hook = {};  ///< its preStop hook cannot shut the guest down
 };
+
+[[nodiscard]] inline bool relies_on_older_hook(const VmProtection& vm) noexcept {
+    return vm.older_hook == true && vm.mechanism == Mechanism::prestop &&
+           vm.answer.verdict != migration::ProtectionVerdict::not_migratable &&
+           vm.strategy != migration::EvictionStrategy::none;
+}
 
 /// What is known around a VMI. What is null is not known.
 struct VmSurroundings {

@@ -96,7 +96,11 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
     pod.allows_emulation = containers.allows_emulation;
     pod.holds_shares = !containers.guest.empty();
     for (const auto& container : containers.guest) {
-        pod.stop_hook = container.is_compute ? container.hook : pod.stop_hook;
+        if (container.is_compute) {
+            pod.stop_hook = container.hook;
+            pod.hook_ends_alone =
+                stop_hook_header(container.hook_command).ends_with(stop_hook_version);
+        }
         pod.holds_shares = pod.holds_shares && container.hook == StopHook::ours;
     }
     pod.launcher_grace = grace ? std::optional{grace->time} : std::nullopt;

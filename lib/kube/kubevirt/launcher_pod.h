@@ -65,6 +65,7 @@ struct LauncherPod {
     /// --grace-period-seconds of its command: its guest is killed then (dossier §3.2).
     std::optional<std::chrono::seconds> launcher_grace;
     StopHook stop_hook = StopHook::none;  ///< of the container compute
+    bool hook_ends_alone = false;         ///< that hook is ours, and shuts the guest down by itself
     bool holds_shares = false;            ///< compute and all virtiofs containers have our hook
     SharedText storage_limit;             ///< ephemeral-storage, of compute; empty: none
     std::optional<WallTime> ended;        ///< the last of its containers

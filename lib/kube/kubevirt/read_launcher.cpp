@@ -42,10 +42,7 @@ GuestContainer guest_container(Container& container, std::size_t index) {
     guest.has_lifecycle = container.lifecycle.has_value();
     if (container.lifecycle && container.lifecycle->pre_stop) {
         guest.hook_command = std::move(container.lifecycle->pre_stop->command);
-        // Another webhook may have wrapped our command in its own.
-        const bool ours = std::any_of(
-            guest.hook_command.begin(), guest.hook_command.end(),
-            [](const auto& word) { return word.find(stop_hook_marker) != std::string::npos; });
+        const bool ours = !stop_hook_header(guest.hook_command).empty();
         const auto foreign = guest.hook_command.empty() ? StopHook::other : StopHook::command;
         guest.hook = ours ? StopHook::ours : foreign;
     }

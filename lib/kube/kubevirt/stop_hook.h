@@ -15,6 +15,18 @@ inline constexpr std::string_view stop_hook_marker =
 /// The second line, in a hook that shuts the guest down by itself.
 inline constexpr std::string_view stop_hook_version = "# version 3\n";
 
+/// Those of the two lines that a preStop command has; empty if the hook is not ours. Another
+/// webhook may have wrapped our command in its own.
+[[nodiscard]] inline std::string stop_hook_header(const std::vector<std::string>& command) {
+    for (const auto& word : command) {
+        if (word.find(stop_hook_marker) != std::string::npos) {
+            const auto both = std::string{stop_hook_marker}.append(stop_hook_version);
+            return word.find(both) == std::string::npos ? std::string{stop_hook_marker} : both;
+        }
+    }
+    return {};
+}
+
 /// What a container's lifecycle.preStop is.
 enum class StopHook : std::uint8_t {
     none,

@@ -315,6 +315,7 @@ ProtectionAnswer judge_protection(const ProtectionFacts& facts, const MoveAssump
                             .why = {},
                             .overhead = facts.overhead,
                             .kept = facts.reserve + outlook_of(facts.subject, assumed).abort_time};
+    answer.kept += times.prestop ? hook_overhead : seconds{0};
     const auto plain = forecast_of(facts.subject, assumed);
     if (facts.subject.memory > 0) {
         const auto usual = [&assumed, &facts](const MigrationCourse& course) {

@@ -50,6 +50,8 @@ inline constexpr std::size_t protection_verdicts = 7;
 /// The best case assumes the fastest start of a migration. Real clusters take about this much
 /// longer to schedule and prepare the target.
 inline constexpr std::chrono::seconds start_margin{6};
+/// For the runtime's start of the preStop hook, and for the hook's calls to libvirt.
+inline constexpr std::chrono::seconds hook_overhead{1};
 
 /// What a migration takes apart from copying: scheduling, starting the target, and finishing.
 /// The defaults were measured on KubeVirt 1.9.
@@ -78,6 +80,7 @@ struct ProtectionFacts {
     /// That its next launcher will have, as somebody has asked for already; none: nobody has.
     std::optional<std::chrono::seconds> next_grace;
     std::chrono::milliseconds reserve{10'000};  ///< for the guest's own shutdown
+    bool whole_grace = false;                   ///< the reserve grows with the VM's grace period
     MigrationOverhead overhead;
     std::string kubevirt_down;  ///< which part of KubeVirt does not run; empty: none is known
     /// By the name of a pod that its migration needs: the causes that stop that pod too.

@@ -54,6 +54,14 @@ void add_limits(const cluster::VmProtection& vm, v1::ProtectionResponse::Vm& out
     for (const auto cause : vm.answer.not_against) {
         out.add_not_against(std::string{names_of(cause).code});
     }
+    out.set_needs_launcher(vm.needs_launcher);
+    out.set_reserve_too_long(vm.reserve_too_long);
+    if (vm.reserve) {
+        out.set_reserve_seconds(static_cast<std::uint64_t>(vm.reserve->count()));
+    }
+    if (vm.older_hook) {
+        out.set_older_hook(*vm.older_hook);
+    }
     out.set_kubevirt_checked(vm.kubevirt_checked);
     out.set_kubelet_checked(vm.kubelet_checked);
     out.set_overhead_seconds(static_cast<std::uint64_t>(vm.answer.overhead.typical.count()));
@@ -65,6 +73,14 @@ void take_limits(const v1::ProtectionResponse::Vm& message, cluster::VmProtectio
         if (const auto cause = migration::stop_cause_named(code)) {
             vm.answer.not_against.insert(*cause);
         }
+    }
+    vm.needs_launcher = message.needs_launcher();
+    vm.reserve_too_long = message.reserve_too_long();
+    if (message.has_reserve_seconds()) {
+        vm.reserve = seconds{std::min(message.reserve_seconds(), max_budget_ms)};
+    }
+    if (message.has_older_hook()) {
+        vm.older_hook = message.older_hook();
     }
     vm.kubevirt_checked = message.kubevirt_checked();
     vm.kubelet_checked = message.kubelet_checked();

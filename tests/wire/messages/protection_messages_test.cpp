@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <chrono>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -17,7 +18,11 @@ TEST(ProtectionMessagesTest, FieldsDoNotDependOnTheWording) {
                  .answer = {.why = "one; two; three", .timing_size = 8},
                  .advice = "anything",
                  .advises_hook = true,
-                 .repair_first = true}};
+                 .repair_first = true,
+                 .needs_launcher = true,
+                 .reserve_too_long = true,
+                 .reserve = std::chrono::seconds{30},
+                 .older_hook = false}};
     migration::add_note(sent, migration::NoteKind::background, "some-code", "first");
     sent.notes.emplace_back("target nodes are not checked");
 
@@ -26,6 +31,10 @@ TEST(ProtectionMessagesTest, FieldsDoNotDependOnTheWording) {
     EXPECT_EQ(received.vms.at(0).answer.timing_size, 8U);
     EXPECT_TRUE(received.vms.at(0).advises_hook);
     EXPECT_TRUE(received.vms.at(0).repair_first);
+    EXPECT_TRUE(received.vms.at(0).needs_launcher);
+    EXPECT_TRUE(received.vms.at(0).reserve_too_long);
+    EXPECT_EQ(received.vms.at(0).reserve, sent.vms.at(0).reserve);
+    EXPECT_EQ(received.vms.at(0).older_hook, false);
     EXPECT_EQ(received.notes, sent.notes);
     EXPECT_EQ(migration::code_of_note(received.note_kinds, sent.notes.at(0)), "some-code");
     EXPECT_EQ(migration::code_of_note(received.note_kinds, sent.notes.at(1)), "");
@@ -43,6 +52,8 @@ TEST(ProtectionMessagesTest, AnOlderPeersTextGivesTheFields) {
 
     EXPECT_EQ(received.vms.at(0).answer.timing_size, timing.size());
     EXPECT_FALSE(received.vms.at(0).repair_first);
+    EXPECT_FALSE(received.vms.at(0).reserve.has_value());
+    EXPECT_FALSE(received.vms.at(0).older_hook.has_value());
     EXPECT_TRUE(received.vms.at(0).advises_hook);
     EXPECT_EQ(migration::code_of_note(received.note_kinds, received.notes.at(0)),
               fleet::target_note_code);
