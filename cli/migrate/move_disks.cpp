@@ -2,6 +2,7 @@
 #include "cli/migrate/move_disks.h"
 
 #include <utility>
+#include <vector>
 
 #include "cli/drain/rights.h"
 #include "cli/migrate/disk_output.h"
@@ -49,6 +50,7 @@ DiskRun run_of(const cluster::DiskForecast& forecast, const DiskOptions& options
         run.request.target = forecast.target;
         run.request.hostname = forecast.hostname;
     }
+    run.request.replanned = forecast.open ? forecast.disks : std::vector<drain::disks::Disk>{};
     if (!options.keep.empty()) {
         run.request.keep = options.keep == "old" ? Side::old_claims : Side::new_claims;
     }

@@ -161,6 +161,12 @@ class DryRunTest(AnswerTest):
             answer = self.move(words)
             self.assertEqual((answer["openPhase"], answer["disks"][0]["newClaim"]), ("holding", "db-new"))
 
+    def test_the_claim_of_an_open_move_is_planned_again(self):
+        for storage_class, target, volume in (("local", "n3", "free-n3"), ("other", "n3", None), ("local", "n4", None)):
+            manifest = json.dumps({"spec": {"storageClassName": storage_class, "volumeName": "edited"}})
+            self.record(target=target, disks=[{"volume": "root", "oldClaim": "db-root", "newClaim": "db-new", "manifest": manifest}])
+            self.assertEqual(self.move()["disks"][0]["persistentVolume"], volume)
+
     def test_a_record_that_cannot_be_used_is_refused(self):
         for fields in ({"version": 2}, {"vmUid": "another"}):
             self.record(**fields)

@@ -9,6 +9,7 @@
 
 #include "cluster/disks/disk_plan.h"
 #include "drain/disks/evidence.h"
+#include "drain/disks/phases.h"
 #include "drain/disks/reconciler.h"
 #include "drain/disks/writes.h"
 #include "migration/diagnosis/requester.h"
@@ -119,6 +120,34 @@ TEST(DiskRecord, AnEditedOneGivesOnlyBlankClaimsAndClaimVolumes) {
     EXPECT_TRUE(view.has_made(record, disk));
     disk.old_claim = "foreign";
     EXPECT_FALSE(view.has_made(record, disk));
+}
+
+TEST(DiskRecord, AClaimIsCreatedOnlyFromTheCommandsOwnPlan) {
+    const std::string spec = R"("spec": {"nodeName": "n1", "volumes": [
+        {"name": "root", "persistentVolumeClaim": {"claimName": "a"}}]})";
+    View view;
+    view.vm = json::parse(R"({"status": {"runStrategy": "Manual"},
+        "spec": {"runStrategy": "Manual", "template": {)" +
+                          spec + "}}}");
+    view.vmi = json::parse(R"({"metadata": {"uid": "vmi"},
+        "status": {"phase": "Running", "nodeName": "n1"}, )" +
+                           spec + "}");
+    view.pods.push_back(view.vmi);
+    auto record = copying();
+    record.phase = Phase::holding;
+    record.disks.front().manifest = R"({"spec": {"volumeName": "edited"}})";
+    auto planned = record.disks;
+    planned.front().manifest = R"({"spec": {"volumeName": "free"}})";
+    Memory memory;
+    for (const auto& request : {Request{.vm = "shop/db", .disks = planned},
+                                Request{.vm = "shop/db", .replanned = planned}}) {
+        const auto next = continue_move(view, record, request, memory);
+        EXPECT_EQ(text(std::get<op::CreateObject>(next.operation).body.at("spec"), "/volumeName"),
+                  "free");
+    }
+    const auto unplanned = continue_move(view, record, {.vm = "shop/db"}, memory);
+    EXPECT_TRUE(std::holds_alternative<op::Wait>(unplanned.operation));
+    EXPECT_EQ(unplanned.record.reason, "changed");
 }
 
 TEST(DiskRecord, TheCreatedClaimHasThePlannedSpec) {

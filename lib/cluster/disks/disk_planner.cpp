@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
 #include "cluster/disks/claim_quota.h"
@@ -223,6 +224,37 @@ DiskFit DiskPlanner::best_target(const DiskPlan& plan) const {
 
 const StorageLedger& DiskPlanner::ledger() const {
     return state_->ledger;
+}
+
+std::vector<disk_move::Disk> replan_disks(const Objects& objects, std::string_view vm,
+                                          const disk_move::Record& record,
+                                          std::string_view storage_class) {
+    const DiskPlanner planner(objects);
+    // The plan's verdict is about a new move, which the open one forbids.
+    auto plan = planner.plan(vm, storage_class);
+    auto planned = std::exchange(plan.disks, {});
+    auto ledger = planner.ledger();
+    auto out = record.disks;
+    for (auto& disk : out) {
+        boost::system::error_code ignored;
+        const auto recorded = boost::json::parse(std::exchange(disk.manifest, {}), ignored);
+        const auto found = std::ranges::find_if(planned, [&disk, &recorded](const auto& each) {
+            return each.swap.old_claim == disk.old_claim &&
+                   each.storage_class == kube::pointer::text(recorded, "/spec/storageClassName");
+        });
+        if (found == planned.end() || recorded.is_null() ||
+            guarding::named(objects.scheduling->claims, plan.ns, disk.new_claim) != nullptr) {
+            continue;
+        }
+        plan.disks = {*found};
+        planned.erase(found);  // The record may list a disk twice.
+        plan.disks.front().reusable.clear();
+        if (const auto fit = ledger.take(plan, record.target);
+            fit.verdict() == migration::Verdict::can) {
+            disk.manifest = record_disks(plan, fit).front().manifest;
+        }
+    }
+    return out;
 }
 
 }  // namespace scout::cluster

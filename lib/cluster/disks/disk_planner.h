@@ -43,6 +43,13 @@ private:
     std::shared_ptr<State> state_;
 };
 
+/// The disks of an open move, with manifests from a new plan, because any editor of the VM can
+/// write the record. A claim that exists, no longer fits the target or would get another class has
+/// none.
+[[nodiscard]] std::vector<disk_move::Disk> replan_disks(const Objects& objects, std::string_view vm,
+                                                        const disk_move::Record& record,
+                                                        std::string_view storage_class);
+
 /// A copy of the objects in which KubeVirt has accepted these plans, for the placement rules and
 /// forecasts: the disks no longer block their VMIs, are among their `copied_disks`, and tie them to
 /// no node. With a ledger they tie them to the nodes on which it does not refuse them.

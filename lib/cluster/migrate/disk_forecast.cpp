@@ -57,7 +57,7 @@ void describe_open_move(const Objects& objects, const Excerpt& vm, const MoveReq
         return;
     }
     out.open = record->phase;
-    out.disks = record->disks;
+    out.disks = replan_disks(objects, out.move.vmi, *record, storage_class);
     out.target = record->target;
     out.move.source = record->source;
     const auto* way_out = "continue it with --move-disks alone, or go back with --cancel";
@@ -65,7 +65,7 @@ void describe_open_move(const Objects& objects, const Excerpt& vm, const MoveReq
         out.plan.refuse("other-move", "the VM has an open disk move to node " + out.target,
                         way_out);
     }
-    for (const auto& disk : out.disks) {
+    for (const auto& disk : record->disks) {
         const auto actual = new_class(objects, request.space, disk);
         if (!storage_class.empty() && !actual.empty() && actual != storage_class) {
             out.plan.refuse("other-move", "the VM has an open disk move to class " + actual,

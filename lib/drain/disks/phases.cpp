@@ -147,6 +147,7 @@ private:
     void with_guest();
     void hold();
     bool prepare_claims();
+    void create_planned_claim(Disk disk);
     void copy();
     void watch_migration(const json::value& migration);
     void start_attempt();
@@ -245,7 +246,7 @@ bool Decider::prepare_claims() {
             continue;
         }
         if (claim.is_null() && !disk.manifest.empty()) {
-            out_.operation = create_claim(view_.vm, record_, disk);
+            create_planned_claim(disk);
         } else if (disk.manifest.empty() && role_of(claim) == stored::role_unused &&
                    !is_deleted(claim) &&
                    annotation(claim, stored::vm_annotation) == text(view_.vm, "/metadata/name")) {
@@ -257,6 +258,18 @@ bool Decider::prepare_claims() {
         return false;
     }
     return true;
+}
+
+void Decider::create_planned_claim(Disk disk) {
+    const bool is_own = !request_.disks.empty() && request_.target == record_.target;
+    for (const auto& planned : is_own ? request_.disks : request_.replanned) {
+        if (planned.new_claim == disk.new_claim && !planned.manifest.empty()) {
+            disk.manifest = planned.manifest;
+            out_.operation = create_claim(view_.vm, record_, disk);
+            return;
+        }
+    }
+    go_back("changed", "a new claim no longer fits its node, or --storage-class was not repeated");
 }
 
 void Decider::copy() {

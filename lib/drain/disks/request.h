@@ -21,7 +21,8 @@ using stored::Phase;
 using stored::Record;
 using stored::Side;
 
-/// If the VM has a record, that move is continued, and `disks` to `drained` are ignored.
+/// If the VM has a record, that move is continued. Claims are created only from the manifests
+/// here, never from those of the record.
 struct Request {
     std::string vm;                ///< NAMESPACE/NAME
     std::vector<Disk> disks = {};  ///< from `volume` to `manifest`; none begins no move
@@ -31,6 +32,7 @@ struct Request {
     int attempts = 3;                      ///< migrations in this run, including KubeVirt's own
     std::chrono::milliseconds timeout{0};  ///< after which the move goes back; 0 for none
     Side keep = Side::unknown;             ///< the user's choice, if the move is undecided
+    std::vector<Disk> replanned = {};      ///< cluster::replan_disks() of an open move
 };
 
 enum class End : std::uint8_t {

@@ -23,11 +23,14 @@ void DiskMoves::adopt() {
         const bool is_ours =
             run_->record(open.drained).holder || !cluster::disk_move::is_driven(open, run_->wall);
         if (is_ours && known_.insert(open.id).second) {
-            moves_.emplace(vm,
-                           Move{.reconciler = {{.vm = vm, .attempts = run_->task.settings.attempts},
-                                               run_->host},
-                                .drained = open.drained,
-                                .is_adopted = true});
+            const disks::Request request{
+                .vm = vm,
+                .attempts = run_->task.settings.attempts,
+                .replanned = cluster::replan_disks(run_->objects(), vm, open,
+                                                   run_->task.request.disks.storage_class)};
+            moves_.emplace(vm, Move{.reconciler = {request, run_->host},
+                                    .drained = open.drained,
+                                    .is_adopted = true});
             run_->waiting({.node = open.drained,
                            .vmi = vm,
                            .text = fmt::format(

@@ -181,6 +181,11 @@ void migrate(Trial& trial, Vm& vm, bool begins) {
         if (vm.record().empty() && !(begins && vm.newest == first && plan_move(trial, request))) {
             return;
         }
+        if (const auto open = disks::stored::parse_record(vm.record())) {
+            const auto dump = trial.cache.observe(trial.now / second).cluster;
+            request.replanned =
+                cluster::replan_disks(dump->objects, request.vm, *open, trial.storage_class);
+        }
         if (const auto summary = reconcile(trial, request)) {
             read_summary(trial, vm, *summary,
                          vm.newest == first ? Side::old_claims : Side::new_claims, keep);
