@@ -151,25 +151,38 @@ Result<std::vector<doctor::Object>> list_matching(
     return found;
 }
 
-/// Without its ClusterRoleBinding, an aggregator that is still terminating cannot write.
-Status check_uninstalled(ApiServer& server) {
+kube::Resource cluster_role_bindings() {
+    return {"rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding", false};
+}
+
+/// Whether the aggregator's account is known to be gone, as after the deletion of its namespace.
+bool has_no_account(ApiServer& server) {
+    const auto found = list_matching(server, {"", "v1", "serviceaccounts", "ServiceAccount"},
+                                     select_name(doctor::aggregator_name), &has_our_name);
+    return found && found->empty();
+}
+
+/// An aggregator that is still terminating needs its account and its ClusterRoleBinding to write.
+/// Returns whether the binding has outlived the account.
+Result<bool> check_uninstalled(ApiServer& server) {
     const kube::Resource deployments{"apps", "v1", "deployments", "Deployment"};
-    const kube::Resource bindings{"rbac.authorization.k8s.io", "v1", "clusterrolebindings",
-                                  "ClusterRoleBinding", false};
-    for (const auto& resource : {deployments, bindings}) {
+    for (const auto& resource : {deployments, cluster_role_bindings()}) {
         const auto found = list_matching(server, resource, select_name(doctor::aggregator_name),
                                          std::not_fn(&is_terminating));
         if (!found) {
             return fail(found.error());
         }
         if (!found->empty()) {
+            if (resource.kind != deployments.kind && has_no_account(server)) {
+                return true;
+            }
             return fail(Errc::refused,
                         fmt::format("virt-scout is still installed: the {} {} exists; run 'helm "
                                     "uninstall' or 'kubectl delete -k' first",
                                     resource.kind, doctor::aggregator_name));
         }
     }
-    return {};
+    return false;
 }
 
 /// Returns whether the request changed the object. One that is already gone is no error.
@@ -230,12 +243,21 @@ void clean_nodes(ApiServer& server, Cleanup& cleanup) {
 }  // namespace
 
 Result<Cleanup> remove_leftovers(ApiServer& server, const std::string& ns, bool dry_run) {
-    if (auto checked = check_uninstalled(server); !checked) {
-        return fail(std::move(checked.error()));
+    const auto has_bindings = check_uninstalled(server);
+    if (!has_bindings) {
+        return fail(has_bindings.error());
     }
     Cleanup cleanup{.dry_run = dry_run};
     for (const auto& leftover : possible_leftovers(ns)) {
         delete_leftover(server, leftover, cleanup);
+    }
+    // Whoever creates the namespace again would get these rights.
+    if (*has_bindings) {
+        for (const auto* name :
+             {doctor::agent_name, "virt-scout-preflight", doctor::aggregator_name}) {
+            delete_leftover(server, {cluster_role_bindings(), select_name(name), &has_our_name},
+                            cleanup);
+        }
     }
     clean_nodes(server, cleanup);
     return cleanup;

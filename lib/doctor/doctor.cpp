@@ -3,14 +3,17 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/text/shell_word.h"
+#include "cluster/evacuation/hook_plugin.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 
@@ -58,23 +61,27 @@ Namespaces workload_namespaces(const Input& input) {
     return found;
 }
 
-/// Where the webhooks and the APIService expect the aggregator.
-Namespaces called_namespaces(const Input& input) {
-    Namespaces found;
-    const auto add = [&found](const Object& service) {
-        if (text(service, "/name") == aggregator_name) {
-            found.insert(text(service, "/namespace"));
+/// The webhook configurations and the APIService, by the namespace in which they call the
+/// aggregator.
+ByName<std::vector<std::string>> find_callers(const Input& input) {
+    ByName<std::vector<std::string>> found;
+    for (const std::string kind :
+         {"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "APIService"}) {
+        const auto* path = kind == "APIService" ? "/spec" : "/webhooks/0/clientConfig";
+        for (const auto* object : input.all(kind)) {
+            const auto& client = part(*object, path);
+            if (text(client, "/service/name") == aggregator_name) {
+                found[text(client, "/service/namespace")].push_back(kind + "/" + name_of(*object));
+            }
         }
-    };
-    for (const auto* kind : {"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"}) {
-        for (const auto* configuration : input.all(kind)) {
-            add(part(*configuration, "/webhooks/0/clientConfig/service"));
-        }
-    }
-    for (const auto* service : input.all("APIService")) {
-        add(part(*service, "/spec/service"));
     }
     return found;
+}
+
+Namespaces called_namespaces(const Input& input) {
+    const auto callers = find_callers(input);
+    const auto names = std::views::keys(callers);
+    return {names.begin(), names.end()};
 }
 
 std::string choose_namespace(const Input& input, const Namespaces& workloads,
@@ -122,6 +129,36 @@ std::optional<bool> report_absence(const Installation& installation, const Names
     return false;
 }
 
+/// The objects that still call virt-scout after its namespace was deleted.
+std::vector<std::string> find_leftovers(const Installation& installation) {
+    const auto& input = installation.input;
+    if (input.why_unread("Deployment") || input.why_unread("DaemonSet") ||
+        !workload_namespaces(input).empty() ||
+        installation.find("Service", aggregator_name) != nullptr) {
+        return {};
+    }
+    auto found = find_callers(input)[installation.ns];
+    // With -n, a Plugin alone may belong to an installation in another namespace.
+    for (const auto& plugin : input.dump.objects.plugins) {
+        if (cluster::own_hook(&plugin) != nullptr && (input.ns.empty() || !found.empty())) {
+            found.push_back("Plugin/" + plugin.meta.name);
+        }
+    }
+    return found;
+}
+
+Finding leftovers_finding(const Installation& installation, std::vector<std::string> objects) {
+    const auto cleanup = installation.commands.action("cleanup -n " + shell_word(installation.ns));
+    return {.code = "leftovers",
+            .message =
+                "virt-scout's workloads are gone, but objects that call them remain. These "
+                "can block the deletion of namespaces and the shutdown of guests.",
+            .objects = std::move(objects),
+            .fix = Fix{.text = "Install virt-scout again, or remove them and the ScoutConfig. If "
+                               "its Helm release still exists, run 'helm uninstall' first.",
+                       .commands = {cleanup}}};
+}
+
 void report_copies(const Installation& installation, Namespaces workloads, Check& check) {
     workloads.erase(installation.ns);
     if (!workloads.empty()) {
@@ -154,7 +191,10 @@ Report examine(const Input& input, const migration::PrintedCommands& commands) {
 
     Report report{.distribution = std::string{info_of(input.distribution).name}};
     Check presence(installation, "installation", "whether virt-scout is installed");
-    if (known.contains(installation.ns)) {
+    if (auto leftovers = find_leftovers(installation); !leftovers.empty()) {
+        report.installed = false;
+        presence.add(leftovers_finding(installation, std::move(leftovers)));
+    } else if (known.contains(installation.ns)) {
         report.installed = true;
         report.installed_namespace = installation.ns;
         report_copies(installation, workloads, presence);

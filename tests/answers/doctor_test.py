@@ -236,6 +236,20 @@ class DoctorTest(DoctorCase):
         self.assertEqual(helm_values(command), {"distribution": "k3s", "evacuation.mode": "act"})
         self.assertEqual((self.report["installed"], len(self.report["findings"])), (False, 1))
 
+    def test_a_deleted_namespace_leaves_objects_behind(self):
+        cluster = self.cluster
+        cluster.objects = [o for o in cluster.objects if o["metadata"].get("namespace") != "virt-scout"]
+        cluster.add("plugin.kubevirt.io/v1alpha1", "Plugin", "virt-scout", None,
+                    spec={"nodeHooks": [{"socket": "/var/run/kubevirt/plugins/virt-scout.sock"}]})
+        callers = cluster.all(*WEBHOOK_KINDS, "APIService")
+        finding = self.expect(1, "leftovers")
+        self.assertCountEqual(finding["objects"], [f"{o['kind']}/{name_of(o)}" for o in callers] + ["Plugin/virt-scout"])
+        self.assertEqual((finding["fix"]["commands"], self.report["installed"]), (["scoutctl cleanup -n virt-scout"], False))
+        cluster.objects = [o for o in cluster.objects if o not in callers]
+        self.assertEqual(self.expect(1, "leftovers")["objects"], ["Plugin/virt-scout"])
+        self.expect(1, "not-installed", options=("-n", "other"))
+        self.expect(3, "installation-unknown", unread=["Deployment"])
+
     def test_the_exporter_with_and_without_the_agents(self):
         self.cluster.objects += copy.deepcopy(rendered("exporter"))
         exporter = self.cluster.get("Deployment", "virt-scout-exporter")

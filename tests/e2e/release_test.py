@@ -190,6 +190,19 @@ class ReleaseTest(ClusterTest):
         self.assertIn("virt-scout:next", self.kubectl("get", "daemonset", "-n", SPACE, "-o", "wide"))
         self.assertEqual(self.api.get(f"/api/v1/namespaces/{SPACE}")["metadata"]["annotations"]["meta.helm.sh/release-name"], "scout")
 
+    def test_7_doctors_fix_removes_what_a_deleted_namespace_leaves(self):
+        self.kubectl("delete", "deployments,daemonsets,services", "--all", "-n", SPACE)
+        self.assertIn("the ClusterRoleBinding virt-scout-aggregator exists", self.shell("scoutctl cleanup", 2))
+        # No namespace controller runs here.
+        self.kubectl("delete", "serviceaccounts", "--all", "-A")
+        (finding,) = json.loads(self.shell("scoutctl doctor --live -o json", 1))["findings"]
+        self.assertEqual(finding["code"], "leftovers")
+        deleted = json.loads(self.shell(finding["fix"]["commands"][0] + " -o json"))["deleted"]
+        self.assertLessEqual({*finding["objects"], "ClusterRoleBinding/virt-scout-aggregator", "ClusterRoleBinding/virt-scout-agent"},
+                             set(deleted))
+        (finding,) = json.loads(self.shell("scoutctl doctor --live -o json", 1))["findings"]
+        self.assertEqual(finding["code"], "not-installed")
+
 
 if __name__ == "__main__":
     run_stories(__doc__, missing="" if HELMS else "Helm is not there (tools/lib/conda.sh)")
