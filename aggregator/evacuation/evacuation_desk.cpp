@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/model/object_references.h"
+#include "kube/json/timestamps.h"
 
 namespace scout::aggregator {
 namespace {
@@ -27,6 +28,9 @@ constexpr auto probe_lead = probe_interval + probe_timeout;
 constexpr auto probe_poll_interval = 250ms;
 /// An agent that outlives a release by this time has seen to the power button.
 constexpr auto power_button_time = 3s;
+/// The webhook for failures matches a VMI for at least this long after its hold.
+constexpr auto annotation_margin = 5min;
+constexpr auto annotation_retry = 2s;
 /// Of all nodes; more names are left out until others are gone.
 constexpr std::size_t most_entries = 20'000;
 
@@ -322,6 +326,7 @@ bool EvacuationDesk::replace(SessionId id, Session& session, std::vector<NamedEv
         prove(entry, session.node);
         proven_now += entry.proven ? 1 : 0;
         tell_people(session, entry, named_before);
+        annotate_if_migrating(session, entry);
         session.entries.emplace(uid, std::move(entry));
     }
     if (session.entries.empty()) {
@@ -450,6 +455,39 @@ Task<> EvacuationDesk::stop() {
     co_await scope_.close();
 }
 
+std::optional<WallTime> EvacuationDesk::due_annotation(const NamedEvacuation& named) const {
+    const auto vmi = view_.vmi(named);
+    const WallTime needed = clock_.wall() + named.cancel_in.value_or(0ms) + annotation_margin;
+    if (!vmi || kube::parse_time(vmi->evacuating_until.view()).value_or(WallTime{}) >= needed) {
+        return std::nullopt;
+    }
+    return needed + annotation_margin;
+}
+
+/// A hold may rely on a migration that others requested, so no command has annotated its VMI.
+void EvacuationDesk::annotate_if_migrating(const Session& session, Entry& entry) {
+    const auto& named = entry.named;
+    const auto vmi = entry.proven && is_held(named.state) ? view_.vmi(named) : nullptr;
+    if (!vmi || vmi->node != session.node || clock_.steady() < entry.annotate_at) {
+        return;
+    }
+    const bool migrates = named.state == EvacuationState::moving || !vmi->evacuation_node.empty();
+    const auto until = due_annotation(named);
+    if (until && migrates && is_wanted(named) && sources_.elector.leads()) {
+        entry.annotate_at = clock_.steady() + annotation_retry;
+        scope_.spawn("annotation of a VMI",
+                     [this, named, time = *until] { return annotate(named, time); });
+    }
+}
+
+Task<> EvacuationDesk::annotate(NamedEvacuation named, WallTime until) {
+    cluster::EvacuationSubject subject;
+    subject.space = std::move(named.space);
+    subject.vmi = std::move(named.vmi);
+    subject.vmi_uid = std::move(named.vmi_uid);
+    static_cast<void>(co_await acts_.annotate(std::move(subject), kube::evacuating_key, until));
+}
+
 void EvacuationDesk::look_again() {
     const auto now = clock_.steady();
     for (auto& [id, session] : sessions_) {
@@ -457,6 +495,9 @@ void EvacuationDesk::look_again() {
             const auto kept = std::move(*session.kept);
             session.kept.reset();
             accept(id, session, kept);
+        }
+        for (auto& [uid, entry] : session.entries) {
+            annotate_if_migrating(session, entry);
         }
         flush(id, session);
     }

@@ -129,6 +129,7 @@ private:
         SteadyTime told_at{};
         SteadyTime named_at{};
         SteadyTime state_since{};
+        SteadyTime annotate_at{};  ///< the earliest next attempt
         /// The agent was silent at its deadline. Its next message clears this.
         bool missed_deadline = false;
         std::string given_up_for;  ///< the agent's last reason in the state given-up
@@ -187,6 +188,10 @@ private:
     [[nodiscard]] bool probe(SessionId id, Session& session);
     [[nodiscard]] bool has_near_deadline() const;
     void take_over_missed_deadlines();
+    /// The new value of kube::evacuating_key, unless the VMI's present one lasts long enough.
+    [[nodiscard]] std::optional<WallTime> due_annotation(const NamedEvacuation& named) const;
+    void annotate_if_migrating(const Session& session, Entry& entry);
+    [[nodiscard]] Task<> annotate(NamedEvacuation named, WallTime until);
     void look_again();
     void sweep_policies();
     [[nodiscard]] PolicyUse use_of_policy(std::string_view vmi_uid) const;

@@ -179,6 +179,9 @@ OrderLeave EvacuationDesk::check(const OrderTicket& ticket) {
     if (ticket.order.step == EvacuationStep::escalate && leave.outcome == StepOutcome::done) {
         return check_policy(ticket, *entry, std::move(leave));
     }
+    if (begins_something(ticket.order.step)) {
+        leave.evacuating_until = due_annotation(named);
+    }
     return leave;
 }
 

@@ -100,7 +100,7 @@ v1::EvacuationRules to_wire(const cluster::EvacuationRules& rules, bool stamp,
     out.set_eviction_strategy(std::string{strategy});
     out.set_reserve_seconds(static_cast<std::uint32_t>(rules.reserve.count()));
     out.set_whole_grace(rules.whole_grace);
-    out.set_no_plugin(!rules.hooks);
+    out.set_no_plugin(!rules.uses_plugin());
     out.set_patience_seconds(static_cast<std::uint32_t>(rules.patience.count()));
     out.set_escalation(std::string{migration::to_string(rules.escalation)});
     return out;

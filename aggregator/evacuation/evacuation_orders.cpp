@@ -119,6 +119,13 @@ Task<StepOutcome> EvacuationOrders::act(OrderLeave leave, migration::EvacuationO
         }
         order = {.step = EvacuationStep::delete_move, .object = found->name};
     }
+    if (const auto until = leave.evacuating_until) {
+        const auto outcome = co_await acts_.annotate(leave.subject, kube::evacuating_key, *until);
+        // The fence of 0.9.0 refuses the annotation, and its webhook does not need it.
+        if (outcome == StepOutcome::unavailable) {
+            co_return outcome;
+        }
+    }
     if (leave.dry_run_first) {
         migration::EvacuationOrder trial{.step = EvacuationStep::dry_run, .object = {}};
         auto subject = leave.subject;

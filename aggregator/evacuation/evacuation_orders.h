@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include <boost/asio/any_io_executor.hpp>
@@ -34,8 +35,9 @@ struct OrderLeave {
     migration::StepOutcome outcome = migration::StepOutcome::done;
     std::string why;
     cluster::EvacuationSubject subject;
-    bool dry_run_first = false;       ///< of an eviction
-    cluster::MovePolicy policy = {};  ///< of escalate
+    bool dry_run_first = false;                     ///< of an eviction
+    cluster::MovePolicy policy = {};                ///< of escalate
+    std::optional<WallTime> evacuating_until = {};  ///< to write on the VMI first
 };
 
 /// Orders by step and by how they ended.

@@ -208,9 +208,15 @@ HookKeeper::Wish HookKeeper::wish() const {
     // One answer that there is no such kind may be a mistake; after two the object is not there.
     const bool absent = sources_.plugins.reflector().state() == kube::ReflectorState::absent;
     const bool listened = cover_.has_listened(clock_.steady());
-    const bool listed = sources_.settings.current().evacuation.hooks;
+    const auto& rules = sources_.settings.current().evacuation;
+    const bool listed = rules.uses_plugin();
+    // While it is unknown whether the webhook exists, the Plugin is neither created nor deleted.
+    const bool decided =
+        rules.plugin != cluster::PluginUse::automatic || rules.hook_webhook.has_value();
+    const bool may_create = decided && !absent && listened;
     const auto& silent = cover_.silent();
-    Wish wish{.there = plugin() != nullptr || (!absent && listened), .protection = {}};
+    Wish wish{.there = rules.wants_plugin() && (plugin() != nullptr || may_create),
+              .protection = {}};
     if (silent.size() > cluster::most_left_out || (!listened && !silent.empty())) {
         wish.protection = {.state = State::unknown,
                            .reason = "Beginning",

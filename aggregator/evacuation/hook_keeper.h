@@ -42,9 +42,9 @@ struct HookCounters {
 };
 
 /// Keeps the Plugin object by which virt-handler asks agents before it stops a VM: in mode act,
-/// while KubeVirt has such objects and an agent lives. Nodes whose agents are silent are left out,
-/// and what is held there is let go; where too many are, the object is taken away. Tells the
-/// settings what protects at the moment.
+/// while evacuation.plugin calls for it, KubeVirt has such objects and an agent lives. Nodes whose
+/// agents are silent are left out, and what is held there is let go; where too many are, the object
+/// is taken away. Tells the settings what protects at the moment.
 ///
 /// Loop thread. Everything that the constructor takes by reference must outlive it; it adds
 /// handlers to the informers, the settings and the elector, which run elsewhere, and to the desk.

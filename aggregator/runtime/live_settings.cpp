@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/runtime/live_settings.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include <boost/json/parse.hpp>
 #include <spdlog/spdlog.h>
 
 #include "aggregator/runtime/kubevirts.h"
@@ -11,6 +13,7 @@
 #include "base/logging.h"
 #include "cluster/model/objects.h"
 #include "kube/client/resource.h"
+#include "kube/json/json_pointer.h"
 
 namespace scout::aggregator {
 namespace {
@@ -20,6 +23,14 @@ using namespace std::chrono_literals;
 constexpr std::chrono::milliseconds write_limit = 10s;
 /// A write that failed; also when another one overwrote the status.
 constexpr auto look_again = 60s;
+
+bool has_prestop_webhook(const std::string& configuration) {
+    boost::system::error_code ignored;
+    const auto object = boost::json::parse(configuration, ignored);
+    return std::ranges::any_of(kube::pointer::items(object, "/webhooks"), [](const auto& each) {
+        return kube::pointer::text(each, "/name") == "prestop.virt-scout.io";
+    });
+}
 
 }  // namespace
 
@@ -55,6 +66,9 @@ void LiveSettings::take_change() {
     const auto kubevirts = kubevirts_of(sources_.kubevirts);
     auto now =
         cluster::settings_in_force(given_, config().get(), cluster::kubevirt_in_force(kubevirts));
+    if (hook_webhook_) {
+        now.evacuation.hook_webhook = hook_webhook_;
+    }
     if (current_ != now) {
         current_ = std::move(now);
         tell();
@@ -86,6 +100,7 @@ void LiveSettings::tell_protection(cluster::Protection protection) {
 Task<> LiveSettings::run() {
     for (;;) {
         if (synced()) {
+            co_await find_hook_webhook();
             say();
             const auto written = co_await write();
             if (!written && written.error().code != Errc::cancelled) {
@@ -97,6 +112,24 @@ Task<> LiveSettings::run() {
         if (!goes_on) {
             co_return;
         }
+    }
+}
+
+/// Kustomize users turn the webhook off by omitting its manifest, so no flag shows it.
+Task<> LiveSettings::find_hook_webhook() {
+    const auto options = leader_call(sources_.elector.may_write_for(), write_limit);
+    std::optional<bool> found;
+    if (options && current_.evacuation.plugin == cluster::PluginUse::automatic) {
+        kube::Target target{.resource = kube::resources::mutating_webhook_configurations(),
+                            .object = {.space = {}, .name = "virt-scout-grace"}};
+        const auto body = co_await client_.get(std::move(target), *options);
+        if (!body && body.error().status != 404) {
+            co_return;  // The last result stays.
+        }
+        found = body && has_prestop_webhook(*body);
+    }
+    if (std::exchange(hook_webhook_, found) != found) {
+        take_change();
     }
 }
 

@@ -60,6 +60,7 @@ private:
     void take_list();
     void tell();
     void say();
+    [[nodiscard]] Task<> find_hook_webhook();
     [[nodiscard]] Task<Status> write();
 
     Sources sources_;
@@ -68,6 +69,7 @@ private:
     cluster::LevelSettings given_;
     cluster::SettingsInForce current_;
     cluster::Protection protection_;
+    std::optional<bool> hook_webhook_;              ///< if unset, the status is used
     std::optional<cluster::SettingsInForce> said_;  ///< in the log
     std::vector<std::function<void()>> handlers_;
     Alarm alarm_;

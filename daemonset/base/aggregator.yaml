@@ -139,6 +139,8 @@ metadata:
   namespace: virt-scout
 spec:
   minAvailable: 1
+  # Otherwise two replicas that are not ready would block the drains of their nodes.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: virt-scout-aggregator

@@ -171,7 +171,8 @@ spec:
   validationActions: [Deny]
 ---
 # With `patch` on VMIs he could change any annotation that others act on. This leaves the mark by which KubeVirt moves a
-# VM away from the node that it runs on, and the annotations that make KubeVirt look at a VMI again.
+# VM away from the node that it runs on, and two annotations: one makes KubeVirt look at a VMI again, and the other
+# selects it for the webhook failure.virt-scout.io.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -189,7 +190,7 @@ spec:
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   variables:
     - name: ours
-      expression: "['virt-scout.io/released']"
+      expression: "['virt-scout.io/released', 'virt-scout.io/evacuating-until']"
     - name: notesBefore
       expression: oldObject.?metadata.annotations.orValue({})
     - name: notesAfter

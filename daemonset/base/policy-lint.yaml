@@ -76,6 +76,16 @@ webhooks:
         resources: [virtualmachineinstances]
         scope: Namespaced
     matchConditions:
+      # The leader annotates the VMIs that it evacuates. Any later time in the status shows that the annotation has expired.
+      # All are in UTC. They are compared as text, because an error in parsing would refuse the write.
+      - name: being-evacuated
+        expression: >-
+          object.?status.?phase.orValue('') == 'Failed' &&
+          [oldObject.metadata.?annotations[?'virt-scout.io/evacuating-until'].orValue('')].all(until, until != '' &&
+          !object.?status.?conditions.orValue([]).exists(c,
+          type(c.?lastTransitionTime.orValue(null)) == string && c.lastTransitionTime > until) &&
+          !object.?status.?phaseTransitionTimestamps.orValue([]).exists(p,
+          type(p.?phaseTransitionTimestamp.orValue(null)) == string && p.phaseTransitionTimestamp > until))
       - name: fails-after-hand-off
         expression: >-
           object.?status.?phase.orValue('') == 'Failed' && oldObject.?status.?phase.orValue('') == 'Running' &&

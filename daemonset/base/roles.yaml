@@ -96,6 +96,7 @@ rules:
     resources: [events]
     verbs: [list, create, patch]
   # aggregator/auth/serving_certificates.cpp: the CA bundle in our own webhooks
+  # aggregator/runtime/live_settings.cpp: whether the webhook for the preStop hook exists
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [virt-scout-first, virt-scout-grace, virt-scout-target]

@@ -134,8 +134,13 @@ json::object values(const SettingsInForce& settings) {
     values["evacuation"] = {{"mode", to_string(evacuation.mode)},
                             {"modeBy", to_string(evacuation.mode_by)},
                             {"reserveSeconds", evacuation.reserve.count()},
+                            {"wholeGrace", evacuation.whole_grace},
                             {"patienceSeconds", evacuation.patience.count()},
-                            {"escalation", migration::to_string(evacuation.escalation)}};
+                            {"escalation", migration::to_string(evacuation.escalation)},
+                            {"plugin", to_string(evacuation.plugin)}};
+    if (evacuation.hook_webhook) {
+        values["evacuation"].as_object()["hookWebhook"] = *evacuation.hook_webhook;
+    }
     values["pressure"] = {{"mode", to_string(settings.relief.mode)},
                           {"movesPerMinute", settings.relief.moves_per_minute}};
     values["policies"] = {{"lint", to_string(settings.policy_lint)}};
@@ -212,6 +217,7 @@ std::string status_body(const kube::ScoutConfig& config, const SettingsInForce& 
                           .message = protection.message};
     if (config.observed_generation == config.generation && tells(config, in_force) &&
         tells(config, protecting) && config.nodes_without_agent == protection.nodes_without_agent &&
+        config.hook_webhook == settings.evacuation.hook_webhook &&
         config.old_agents == protection.old_agents &&
         config.nodes_with_old_agent == protection.nodes_with_old_agent) {
         return {};

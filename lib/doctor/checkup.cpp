@@ -49,6 +49,11 @@ Installation::Installation(const Input& from, std::string in_namespace,
       kubevirt(cluster::kubevirt_in_force(from.dump.objects.kubevirts)),
       config(cluster::config_in_force(from.dump.objects.configs)),
       settings(cluster::settings_in_force({}, config, kubevirt)) {
+    // Without a ScoutConfig, the leader cannot report why it has no Plugin.
+    if (config == nullptr && !plugin_works()) {
+        settings.evacuation.hook_webhook =
+            from.find("MutatingWebhookConfiguration", "virt-scout-grace") != nullptr;
+    }
     for (const auto& node : from.dump.objects.nodes) {
         if (node.labels.contains("kubevirt.io/schedulable")) {
             vm_nodes.push_back(&node);
@@ -74,7 +79,7 @@ bool Installation::excludes(const kube::Node& node) const {
 }
 
 bool Installation::plugin_works() const {
-    return settings.evacuation.hooks &&
+    return settings.evacuation.uses_plugin() &&
            std::ranges::any_of(input.dump.objects.plugins, [](const kube::Plugin& plugin) {
                return plugin.meta.name == cluster::hook_plugin_name &&
                       cluster::own_hook(&plugin) != nullptr;

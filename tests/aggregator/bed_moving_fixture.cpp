@@ -68,7 +68,8 @@ void BedMovingTest::make_kubevirt() {
 
 void BedMovingTest::set_mode(const std::string& mode, const std::string& escalation) {
     kube::ApplyOptions options{.manager = "test", .force = true};
-    const json::object spec{{"evacuation", {{"mode", mode}, {"escalation", escalation}}}};
+    const json::object spec{
+        {"evacuation", {{"mode", mode}, {"escalation", escalation}, {"plugin", "always"}}}};
     const json::object body{{"apiVersion", "virt-scout.io/v1alpha1"},
                             {"kind", "ScoutConfig"},
                             {"metadata", {{"name", "default"}}},

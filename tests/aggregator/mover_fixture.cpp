@@ -141,6 +141,9 @@ void MoverFixture::put_vmi(const std::string& name, const std::string& node, jso
     metadata["name"] = name;
     metadata["namespace"] = "shop";
     metadata["uid"] = uid_of(name);
+    // Unless a test sets the annotations, the leader has none to write.
+    metadata.emplace("annotations",
+                     json::object{{"virt-scout.io/evacuating-until", "2200-01-01T00:00:00Z"}});
     status["phase"] = "Running";
     status["nodeName"] = node;
     if (!status.contains("conditions")) {
@@ -187,6 +190,7 @@ void MoverFixture::put_move(const std::string& name, const std::string& vmi,
 }
 
 void MoverFixture::put_config(json::object evacuation) {
+    evacuation.emplace("plugin", "always");
     api.put("scoutconfigs", {{"metadata", {{"name", "default"}}},
                              {"spec", {{"evacuation", std::move(evacuation)}}}});
 }
@@ -289,6 +293,7 @@ std::vector<std::string> MoverFixture::calls() const {
     std::vector<std::string> out;
     for (const auto& request : api.calls()) {
         if (request.target.find("/scoutconfigs") != std::string::npos ||
+            request.target.find("/mutatingwebhookconfigurations") != std::string::npos ||
             request.target.find("/plugins") != std::string::npos ||
             request.target.find("/clusterroles") != std::string::npos) {
             continue;

@@ -196,6 +196,8 @@ TEST(ScoutConfigStatusTest, IsOfThisObjectAndTellsWhatIsInForce) {
     EXPECT_EQ(evacuation.at("mode"), "observe");
     EXPECT_EQ(evacuation.at("modeBy"), "default");
     EXPECT_EQ(evacuation.at("reserveSeconds"), 10);
+    EXPECT_TRUE(evacuation.at("wholeGrace").as_bool());
+    EXPECT_EQ(evacuation.at("plugin"), "auto");
     EXPECT_EQ(evacuation.at("escalation"), "none");
 }
 
@@ -205,6 +207,10 @@ TEST(ScoutConfigStatusTest, IsWrittenOnceForEachState) {
     object = with_status(object, status_body(object, settings, protection, now));
 
     EXPECT_EQ(status_body(object, settings, protection, now + 1h), "");
+
+    auto found = settings;
+    found.evacuation.hook_webhook = true;
+    EXPECT_THAT(status_body(object, found, protection, now), HasSubstr(R"("hookWebhook":true)"));
 
     auto other = protection;
     other.reason = "GateNotListed";

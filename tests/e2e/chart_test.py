@@ -147,6 +147,11 @@ class ChartTest(unittest.TestCase):
             self.assertEqual(self.rendered(settings, helm=helm, chart=ROOT / "packaging/helm/virt-scout"), wanted)
             subprocess.run([helm, "lint", "--strict", self.chart], check=True, capture_output=True, timeout=120)
 
+    def test_the_plugin_setting(self):
+        for key in ("evacuation.plugin", "scoutConfig.spec.evacuation.plugin"):
+            found = self.rendered(f"evacuation.mode=act,{key}=always")
+            self.assertEqual(found[CONFIG]["spec"], {"evacuation": {"mode": "act", "plugin": "always"}})
+
     def test_the_evacuation_mode(self):
         self.assertEqual(self.rendered()[CONFIG]["spec"], {})
         for text, mode in (("off", "off"), ('"off"', "off"), ("observe", "observe"), ("act", "act")):

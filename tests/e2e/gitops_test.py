@@ -14,7 +14,8 @@ from stories import PLUGIN, run_stories
 
 CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
 WEBHOOKS = "mutatingwebhookconfigurations,validatingwebhookconfigurations"
-VALUES = "evacuation.mode=act,preflight.enabled=true,commonLabels.team=virt,agent.nodeSelector.kubernetes\\.io/arch=amd64"
+VALUES = ("evacuation.mode=act,evacuation.plugin=always,preflight.enabled=true,commonLabels.team=virt,"
+          "agent.nodeSelector.kubernetes\\.io/arch=amd64")
 
 
 class ServerSideTest(ClusterTest):

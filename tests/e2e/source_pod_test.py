@@ -132,6 +132,13 @@ class SourcePodTest(ClusterTest):
         stopped = ready("PodTerminating", "00:00") | {"migrationState": {"targetNodeAddress": "t", "startTimestamp": None}}
         started = {"migrationState": {"startTimestamp": "2026-01-01T00:00:00Z"}}
         no_pod = ready("PodNotExists", "00:10") | {"activePods": {"p": "n2"}}
+        self.api.merge(vmis("shop", "fails"), {"status": stopped})
+        for until, refused in ((None, False), ("2026-01-01T00:09:59Z", False), ("0", False),
+                               ("2026-01-01T00:10:00Z", True), ("2026-01-02T00:00:00Z", True)):
+            with self.subTest(until=until):
+                self.api.merge(vmis("shop", "fails"), {"metadata": {"annotations": {"virt-scout.io/evacuating-until": until}}})
+                self.assertEqual(self.failure_is_refused("handler", crash("00:10")), refused)
+                self.assertEqual(self.failure_is_refused("controller", no_pod), refused)
         for user, before, write, refused in (
             ("handler", {}, crash("01:00"), True),
             ("handler", {}, crash("01:01"), False),
@@ -154,6 +161,15 @@ class SourcePodTest(ClusterTest):
         self.api.merge(vmis("shop", "fails"), {"status": stopped, "metadata": {"finalizers": ["example.com/keep"]}})
         self.api.call("DELETE", vmis("shop", "fails"))
         self.assertFalse(self.failure_is_refused("controller", no_pod))
+
+    def test_0_an_aggregator_that_is_not_ready_blocks_no_drain(self):
+        pods = "/api/v1/namespaces/virt-scout/pods"
+        self.api.make(pods, {"metadata": {"name": "down", "labels": {"app.kubernetes.io/name": "virt-scout-aggregator"}},
+                             "spec": {"serviceAccountName": "virt-scout-aggregator", "containers": [{"name": "a", "image": "none"}]}})
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "down"}}
+        for ready, code in (("True", 429), ("False", 201)):
+            self.api.merge(f"{pods}/down/status", {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": ready}]}})
+            self.assertEqual(self.api.call("POST", f"{pods}/down/eviction", eviction)[0], code)
 
     def test_1_the_standby_holds_until_the_controller_has_seen_the_new_node(self):
         self.assertNotIn(self.leader(), ("", self.serving))

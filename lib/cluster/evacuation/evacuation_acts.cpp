@@ -150,7 +150,7 @@ Task<StepOutcome> EvacuationActs::carry_out(EvacuationSubject subject,
                            .object = {.space = subject.space, .name = order.object}},
                           {});
         case EvacuationStep::touch:
-            return touch(std::move(subject));
+            return annotate(std::move(subject), "virt-scout.io/released", clock_.wall());
     }
     throw std::logic_error("this step is not a single write");
 }
@@ -219,8 +219,9 @@ Task<StepOutcome> EvacuationActs::remove(kube::Target target, kube::Precondition
     co_return !answer && answer.error().status == 404 ? StepOutcome::done : outcome_of(answer);
 }
 
-Task<StepOutcome> EvacuationActs::touch(EvacuationSubject subject) {
-    json::object annotations{{"virt-scout.io/released", rfc3339(clock_.wall())}};
+Task<StepOutcome> EvacuationActs::annotate(EvacuationSubject subject, const char* key,
+                                           WallTime time) {
+    json::object annotations{{key, rfc3339(time)}};
     auto patch = patch_of(subject, {{"annotations", std::move(annotations)}}, {});
     auto answer =
         co_await client_.merge_patch(vmi_of(subject), std::move(patch), urgent(act_limit));

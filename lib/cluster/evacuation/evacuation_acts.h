@@ -68,6 +68,10 @@ public:
     /// `uid`: of the object that is meant.
     [[nodiscard]] Task<migration::StepOutcome> remove_policy(std::string name, std::string uid);
 
+    /// Writes a time into an annotation of the VMI. fences.yaml must allow the key.
+    [[nodiscard]] Task<migration::StepOutcome> annotate(EvacuationSubject subject, const char* key,
+                                                        WallTime time);
+
     /// Every other step.
     [[nodiscard]] Task<migration::StepOutcome> carry_out(EvacuationSubject subject,
                                                          migration::EvacuationOrder order);
@@ -82,7 +86,6 @@ private:
     [[nodiscard]] Task<migration::StepOutcome> cancel_mark(EvacuationSubject subject);
     [[nodiscard]] Task<migration::StepOutcome> remove(kube::Target target,
                                                       kube::Preconditions same);
-    [[nodiscard]] Task<migration::StepOutcome> touch(EvacuationSubject subject);
     [[nodiscard]] Task<migration::StepOutcome> look_at_policy(std::string name, std::string wanted);
 
     kube::Client& client_;

@@ -55,6 +55,19 @@ migration::Escalation escalation_of(const kube::ScoutConfig& config,
     return escalation.value_or(migration::Escalation::none);
 }
 
+PluginUse plugin_use_of(const kube::ScoutConfig& config, std::vector<std::string>& faults) {
+    for (const auto use : {PluginUse::automatic, PluginUse::always, PluginUse::never}) {
+        if (config.evacuation_plugin.view() == to_string(use)) {
+            return use;
+        }
+    }
+    if (!config.evacuation_plugin.empty()) {
+        faults.push_back("spec.evacuation.plugin: expected auto, always or never, found " +
+                         log_value(config.evacuation_plugin.view()));
+    }
+    return PluginUse::automatic;
+}
+
 /// Protection does not rely on a gate that is listed as both enabled and disabled.
 bool is_certainly_on(const kube::KubeVirt* kubevirt, std::string_view gate) {
     return kubevirt != nullptr && gate_enabled(kubevirt, gate) &&
@@ -88,6 +101,13 @@ std::string_view to_string(ModeSource source) noexcept {
     return "default";
 }
 
+std::string_view to_string(PluginUse use) noexcept {
+    if (use == PluginUse::automatic) {
+        return "auto";
+    }
+    return use == PluginUse::always ? "always" : "never";
+}
+
 EvacuationRules evacuation_rules(const kube::ScoutConfig* config, const kube::KubeVirt* kubevirt,
                                  std::vector<std::string>& faults) {
     EvacuationRules rules;
@@ -109,6 +129,8 @@ EvacuationRules evacuation_rules(const kube::ScoutConfig* config, const kube::Ku
         rules.mode_by = mode ? ModeSource::scout_config : ModeSource::default_value;
     }
     rules.escalation = escalation_of(*config, faults);
+    rules.plugin = plugin_use_of(*config, faults);
+    rules.hook_webhook = rules.plugin == PluginUse::automatic ? config->hook_webhook : std::nullopt;
     take_seconds("reserveSeconds", config->evacuation_reserve, reserve_range, rules.reserve,
                  faults);
     rules.whole_grace = config->evacuation_reserve != rules.reserve.count();

@@ -27,6 +27,10 @@ enum class EvacuationMode : std::uint8_t {
 enum class ModeSource : std::uint8_t { scout_config, gate, default_value };
 [[nodiscard]] std::string_view to_string(ModeSource source) noexcept;
 
+/// The setting evacuation.plugin.
+enum class PluginUse : std::uint8_t { automatic, always, never };
+[[nodiscard]] std::string_view to_string(PluginUse use) noexcept;
+
 struct EvacuationRules {
     EvacuationMode mode = EvacuationMode::observe;
     ModeSource mode_by = ModeSource::default_value;
@@ -35,6 +39,18 @@ struct EvacuationRules {
     migration::Escalation escalation = migration::Escalation::none;
     bool hooks = false;       ///< KubeVirt lists the gate of its node hooks
     bool whole_grace = true;  ///< reserveSeconds is not set, so a guest keeps its grace period
+    PluginUse plugin = PluginUse::automatic;
+    /// Whether the webhook that adds the preStop hook is installed. The leader reports it only
+    /// for `automatic`. Leaders up to 0.9.0 never do, and always use the Plugin.
+    std::optional<bool> hook_webhook = {};
+
+    /// Whether the settings call for the Plugin, regardless of KubeVirt's feature gate.
+    [[nodiscard]] bool wants_plugin() const noexcept {
+        return plugin == PluginUse::always ||
+               (plugin == PluginUse::automatic && !hook_webhook.value_or(false));
+    }
+    /// Whether the leader keeps the Plugin in mode act. The object may still be missing.
+    [[nodiscard]] bool uses_plugin() const noexcept { return hooks && wants_plugin(); }
 
     bool operator==(const EvacuationRules&) const = default;
 };

@@ -22,10 +22,14 @@ Result<ScoutConfig> decode_scout_config(JsonObject& object) {
     const Nested levels{
         "levels", Field{"layer", config.layer}, Field{"machineType", config.machine_type},
         Field{"cordonedFor", config.cordoned_for}, Field{"notReadyFor", config.not_ready_for}};
-    const Nested evacuation{"evacuation", Field{"mode", config.evacuation_mode},
+    const Nested evacuation{"evacuation",
+                            Field{"mode", config.evacuation_mode},
                             Field{"reserveSeconds", config.evacuation_reserve},
                             Field{"patienceSeconds", config.evacuation_patience},
-                            Field{"escalation", config.evacuation_escalation}};
+                            Field{"escalation", config.evacuation_escalation},
+                            Field{"plugin", config.evacuation_plugin}};
+    const Nested in_force{"inForce",
+                          Nested{"evacuation", Field{"hookWebhook", config.hook_webhook}}};
     const Nested pressure{"pressure", Field{"mode", config.pressure_mode},
                           Field{"movesPerMinute", config.pressure_moves_per_minute}};
     const Nested policies{"policies", Field{"lint", config.policy_lint}};
@@ -35,7 +39,7 @@ Result<ScoutConfig> decode_scout_config(JsonObject& object) {
                     Nested{"spec", levels, Field{"placement", placement}, evacuation, pressure,
                            policies, history},
                     Nested{"status", Field{"observedGeneration", config.observed_generation},
-                           Field{"conditions", config.conditions},
+                           Field{"conditions", config.conditions}, in_force,
                            Field{"nodesWithoutAgent", config.nodes_without_agent},
                            Field{"oldAgents", config.old_agents},
                            Field{"nodesWithOldAgent", config.nodes_with_old_agent}});

@@ -32,6 +32,7 @@ struct ScoutConfig {
     LevelDemands placement;
     SharedText evacuation_mode;        ///< off, observe, act
     SharedText evacuation_escalation;  ///< none, auto-converge, post-copy, pause
+    SharedText evacuation_plugin;      ///< auto, always, never
     std::optional<std::int64_t> evacuation_reserve;
     std::optional<std::int64_t> evacuation_patience;
     SharedText pressure_mode;  ///< observe, act
@@ -44,6 +45,7 @@ struct ScoutConfig {
     std::vector<std::string> nodes_without_agent;
     std::int64_t old_agents = 0;                    ///< that do not answer preStop hooks
     std::vector<std::string> nodes_with_old_agent;  ///< may list only some of them
+    std::optional<bool> hook_webhook;               ///< of status.inForce.evacuation
 
     bool operator==(const ScoutConfig&) const = default;
 };

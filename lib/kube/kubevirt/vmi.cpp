@@ -418,6 +418,7 @@ auto metadata_into(Vmi& vmi, Controlled& controlled, TraitFields& fields) {
         Nested{
             "annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
             Field{grace_key, vmi.wanted_grace}, Field{reserve_key, vmi.wanted_reserve},
+            Field{evacuating_key, vmi.evacuating_until},
             Field{"kubevirt.io/allow-pod-bridge-network-live-migration", fields.bridge_allowed}});
 }
 

@@ -16,6 +16,9 @@ namespace scout::kube {
 
 class JsonObject;
 
+/// The webhook failure.virt-scout.io matches a VMI until the time in this annotation.
+inline constexpr const char* evacuating_key = "virt-scout.io/evacuating-until";
+
 /// One entry of spec.domain.cpu.features.
 struct CpuFeature {
     SharedText name;
@@ -102,10 +105,11 @@ struct MigrationTraits {
 /// What we use of a kubevirt.io/v1 VirtualMachineInstance (dossier §9.2).
 struct Vmi {
     ObjectMeta meta;
-    Labels labels;               ///< which migration policies choose by
-    SharedText eviction_source;  ///< annotation kubevirt.io/eviction-source
-    SharedText wanted_grace;     ///< annotation of grace_key
-    SharedText wanted_reserve;   ///< annotation of reserve_key
+    Labels labels;                ///< which migration policies choose by
+    SharedText eviction_source;   ///< annotation kubevirt.io/eviction-source
+    SharedText wanted_grace;      ///< annotation of grace_key
+    SharedText wanted_reserve;    ///< annotation of reserve_key
+    SharedText evacuating_until;  ///< annotation of evacuating_key
     SharedText phase;
     SharedText reason;
     SharedText node;

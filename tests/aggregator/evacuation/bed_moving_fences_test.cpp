@@ -128,6 +128,7 @@ TEST_F(BedMovingFencesTest, OfPluginsTheHookThatAsksOurAgentsIsLeft) {
 
 TEST_F(BedMovingFencesTest, OfAVmiTheMarkAndOurAnnotationAreLeft) {
     EXPECT_EQ(patch(R"({"metadata":{"annotations":{"virt-scout.io/released":"now"}}})"), "");
+    EXPECT_EQ(patch(R"({"metadata":{"annotations":{"virt-scout.io/evacuating-until":"x"}}})"), "");
     EXPECT_EQ(patch(R"({"status":{"evacuationNodeName":"n1"}})"), "");
 
     EXPECT_THAT(patch(R"({"status":{"evacuationNodeName":"n2"}})"),

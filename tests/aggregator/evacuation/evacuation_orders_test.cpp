@@ -50,6 +50,25 @@ protected:
         name(1);
         api.forget_calls();
     }
+    void put_annotated(const std::string& until, json::object status = {}) {
+        json::object metadata;
+        metadata["annotations"].emplace_object()[kube::evacuating_key] = until;
+        put_vmi("web", "n1", std::move(status), std::move(metadata));
+    }
+    [[nodiscard]] std::vector<std::string> annotations() const {
+        std::vector<std::string> out;
+        for (const auto& request : api.calls()) {
+            if (request.body.find(kube::evacuating_key) != std::string::npos) {
+                const auto body = json::parse(request.body);
+                out.emplace_back(body.at("metadata")
+                                     .at("annotations")
+                                     .at(kube::evacuating_key)
+                                     .as_string()
+                                     .c_str());
+            }
+        }
+        return out;
+    }
     /// KubeVirt's webhook marks what is evicted.
     void evictions_mark() {
         api.answer = [](const kube::HttpRequest& request) {
@@ -89,6 +108,54 @@ TEST_F(EvacuationOrdersTest, AnEvictionFollowsItsDryRun) {
     EXPECT_THAT(calls()[0], HasSubstr("dryRun=All"));
     EXPECT_THAT(calls()[1],
                 AllOf(StartsWith(std::string{"POST "} + eviction_path), Not(HasSubstr("dryRun"))));
+}
+
+TEST_F(EvacuationOrdersTest, ARequestForAMigrationWaitsForTheAnnotation) {
+    put_annotated("");
+    begin();
+    unsigned status = 500;
+    api.answer = [&status](const auto& request) {
+        return respond(request.method == "PATCH" ? status : 201U, "{}");
+    };
+    std::uint64_t id = 0;
+    for (const auto* step : {"stamp", "evict", "create-move"}) {
+        order(1, ++id, step);
+        EXPECT_EQ(result(1, id).outcome(), Result::UNAVAILABLE) << step;
+    }
+    EXPECT_EQ(annotations().size(), calls().size());
+
+    // The fence of 0.9.0 responds with 403.
+    for (const unsigned code : {200U, 403U}) {
+        status = code;
+        api.forget_calls();
+        order(1, ++id, "create-move");
+        EXPECT_EQ(result(1, id).outcome(), Result::DONE);
+        EXPECT_THAT(calls(), ElementsAre(StartsWith("PATCH"), StartsWith("POST")));
+        EXPECT_THAT(annotations(), ElementsAre(rfc3339(clock.wall() + 10min)));
+    }
+}
+
+TEST_F(EvacuationOrdersTest, AHoldThatReliesOnAnotherMigrationKeepsTheVmiAnnotated) {
+    put_annotated("");
+    begin();
+    const auto report_after = [this](std::chrono::seconds time, const char* state) {
+        settle();
+        api.forget_calls();
+        clock.advance(time);
+        name(1, state, {"web"}, "", {.cancel_in = 1min});
+        settle();
+        return annotations();
+    };
+    EXPECT_THAT(report_after(0s, "held"), IsEmpty());
+    const auto until = rfc3339(clock.wall() + 11min);
+    EXPECT_THAT(report_after(0s, "moving"), ElementsAre(until));
+    EXPECT_THAT(report_after(2s, "moving"), SizeIs(1)) << "the write was lost";
+    put_annotated(until, {{"evacuationNodeName", "n1"}});
+    EXPECT_THAT(report_after(4min, "held"), IsEmpty());
+    EXPECT_THAT(report_after(2min, "held"), SizeIs(1));
+    EXPECT_THAT(report_after(2s, "released"), IsEmpty());
+    put_config({{"mode", "observe"}});
+    EXPECT_THAT(report_after(2s, "moving"), IsEmpty());
 }
 
 TEST_F(EvacuationOrdersTest, AnEvictionWithoutADryRunGetsOne) {

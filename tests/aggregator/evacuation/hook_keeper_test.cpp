@@ -42,6 +42,11 @@ protected:
         if (request.target.find("/clusterroles/") != std::string::npos) {
             response.body = R"({"metadata":{"name":"virt-scout-aggregator","uid":")" + role +
                             R"(","resourceVersion":"3"}})";
+        } else if (request.target.ends_with("/virt-scout-grace")) {
+            response.head.status = webhook_status;
+            response.body = webhook_status == 200
+                                ? R"({"webhooks":[{"name":")" + webhook + R"("}]})"
+                                : scout::test::status_json(webhook_status, "Failure");
         } else if (request.target.find("/plugins/") != std::string::npos) {
             if (refusal != 0) {
                 response.head.status = refusal;
@@ -134,6 +139,8 @@ protected:
     }
 
     std::string role = "role-uid";
+    std::string webhook = "prestop.virt-scout.io";
+    unsigned webhook_status = 200;
     unsigned refusal = 0;           ///< HTTP code
     bool answers_are_lost = false;  ///< of what was done
     cluster::HookForm accepted;
@@ -160,6 +167,36 @@ TEST_F(HookKeeperTest, ComesWithTheFirstAgentAndGoesWithTheMode) {
     EXPECT_TRUE(run_until([this] { return condition() == "none"; }));
     EXPECT_TRUE(run_until([this] { return told() == "NotActing"; })) << told();
     EXPECT_EQ(removed, 1);
+}
+
+TEST_F(HookKeeperTest, TheSettingAndTheWebhookDecideWhetherItExists) {
+    webhook_status = 403;
+    put_config({{"mode", "act"}, {"plugin", "auto"}});
+    lead();
+    open(1, "n1");
+    open(2, "n2");
+    ASSERT_TRUE(run_until([this] { return told() == "PreStopHook"; })) << told();
+    settle();
+    EXPECT_EQ(applied, 0) << "it is unknown whether the webhook exists";
+
+    const auto becomes = [this](const char* setting, unsigned status, bool exists) {
+        webhook_status = status;
+        put_config({{"mode", "act"}, {"plugin", setting}});
+        settle();
+        return run_until([this, exists] {
+            return (condition() != "none") == exists && rules(1).back().no_plugin() != exists &&
+                   told() == (exists ? "NodeHook" : "PreStopHook");
+        });
+    };
+    EXPECT_TRUE(becomes("always", 200, true));
+    EXPECT_TRUE(becomes("auto", 403, true));
+    EXPECT_TRUE(becomes("auto", 200, false));
+    EXPECT_TRUE(becomes("auto", 403, false));
+    EXPECT_TRUE(becomes("auto", 404, true));
+    EXPECT_TRUE(becomes("never", 404, false));
+    webhook = "vm.grace.virt-scout.io";
+    EXPECT_TRUE(becomes("auto", 200, true));
+    EXPECT_EQ(removed, 2);
 }
 
 TEST_F(HookKeeperTest, TheFormFollowsKubeVirtsUpgrades) {

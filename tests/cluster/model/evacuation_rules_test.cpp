@@ -48,8 +48,29 @@ TEST(EvacuationRulesTest, AnExplicitModeWins) {
                                       .reserve = 0s,
                                       .patience = 600s,
                                       .escalation = migration::Escalation::auto_converge,
-                                      .hooks = true}));
+                                      .hooks = true,
+                                      .whole_grace = false}));
     EXPECT_THAT(faults, IsEmpty());
+}
+
+TEST(EvacuationRulesTest, ThePluginNeedsTheGateAndTheSetting) {
+    std::vector<std::string> faults;
+    const auto gate = with_gates({SharedText{hooks_gate}});
+    const auto uses = [&gate, &faults](const char* setting, std::optional<bool> webhook) {
+        kube::ScoutConfig config;
+        config.evacuation_plugin = SharedText{setting};
+        config.hook_webhook = webhook;
+        EXPECT_FALSE(evacuation_rules(&config, nullptr, faults).uses_plugin());
+        return evacuation_rules(&config, &gate, faults).uses_plugin();
+    };
+    EXPECT_TRUE(uses("", std::nullopt)) << "as a leader of 0.9.0 leaves the object";
+    EXPECT_FALSE(uses("", true));
+    EXPECT_TRUE(uses("auto", false));
+    EXPECT_TRUE(uses("always", true));
+    EXPECT_FALSE(uses("never", false));
+    EXPECT_THAT(faults, IsEmpty());
+    EXPECT_FALSE(uses("yes", true));
+    EXPECT_THAT(faults, testing::Contains(HasSubstr("spec.evacuation.plugin")));
 }
 
 TEST(EvacuationRulesTest, WhatIsWrongIsSaidAndDoesLess) {

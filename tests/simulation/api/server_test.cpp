@@ -290,13 +290,24 @@ TEST_F(SimulatedApi, TheFailureWebhookFailsClosedForTheWritesThatItMatches) {
     store.create(ApiKind::cluster_roles,
                  json::parse(R"({"metadata":{"name":"virt-scout-aggregator"}})").as_object());
     put(ApiKind::vmis, "a",
-        R"({"status":{"phase":"Running","migrationState":{"targetNodeAddress":"t"}}})");
+        R"({"status":{"phase":"Running","migrationState":{"targetNodeAddress":"t"},)"
+        R"("conditions":[{"lastTransitionTime":"2026-01-01T00:10:00Z"}]}})");
+    const auto annotate = [this](const char* until) {
+        store.update(ApiKind::vmis, "ns", "a", [until](json::object& vmi) {
+            object_at(vmi, {"metadata", "annotations"})["virt-scout.io/evacuating-until"] = until;
+            object_at(vmi, {"status"})["phase"] = "Running";
+        });
+    };
     ApiRequest write{.verb = ApiVerb::update,
                      .kind = ApiKind::vmis,
                      .user = ApiUser::virt_handler,
                      .ns = "ns",
                      .name = "a",
                      .edit = set_failed};
+    EXPECT_EQ(call(write), 200U);
+    annotate("2026-01-01T00:09:59Z");
+    EXPECT_EQ(call(write), 200U);
+    annotate("2026-01-01T00:10:00Z");
     EXPECT_EQ(call(write), 500U);
     respond_to_webhooks({.refusal = "no"});
     EXPECT_EQ(call(write), 422U);

@@ -61,6 +61,7 @@ const kube::Resource& resource_of(ApiKind kind) {
         &events(),
         &leases(),
         &cluster_roles(),
+        &mutating_webhook_configurations(),
         &virtual_machine_instances(),
         &migrations(),
         &kubevirts(),

@@ -28,6 +28,7 @@ enum class ApiKind : std::uint8_t {
     events,  ///< stored in the form of core/v1
     leases,
     cluster_roles,
+    mutating_webhooks,
     vmis,
     migrations,
     kubevirts,

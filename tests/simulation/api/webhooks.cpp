@@ -57,10 +57,24 @@ bool lists_pod_on_target(const json::object& vmi) {
            });
 }
 
+bool is_being_evacuated(const ApiReview& review) {
+    const auto until =
+        string_at(review.old->json, {"metadata", "annotations", "virt-scout.io/evacuating-until"});
+    const auto has_later = [&review, until](std::string_view list, std::string_view time) {
+        const auto* entries = value_at(review.object, {"status", list});
+        return entries != nullptr &&
+               std::ranges::any_of(entries->as_array(), [time, until](const auto& each) {
+                   return string_at(each.as_object(), {time}) > until;
+               });
+    };
+    return !until.empty() && !has_later("conditions", "lastTransitionTime") &&
+           !has_later("phaseTransitionTimestamps", "phaseTransitionTimestamp");
+}
+
 /// Omits the condition pod-stopped-recently, because no simulated stop lasts ten minutes.
 bool matches_failure_webhook(const ApiReview& review) {
     const auto& old = review.old->json;
-    if (string_at(review.object, {"status", "phase"}) != "Failed" ||
+    if (string_at(review.object, {"status", "phase"}) != "Failed" || !is_being_evacuated(review) ||
         string_at(old, {"status", "phase"}) != "Running" || review.old->deleting ||
         string_at(old, {"status", "migrationState", "targetNodeAddress"}).empty() ||
         value_at(review.object, {"status", "migrationState", "failed"}) != nullptr) {

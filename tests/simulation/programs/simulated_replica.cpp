@@ -142,14 +142,22 @@ bool SimulatedReplica::leads() const {
     return running() && static_cast<const Daemon*>(instance())->leads();
 }
 
-void install_scout(ApiServer& api, const std::string& escalation) {
+void install_scout(ApiServer& api, const std::string& escalation, const std::string& plugin,
+                   const std::string& mode) {
     boost::json::object role;
     object_at(role, {"metadata"})["name"] = "virt-scout-aggregator";
     api.store().create(ApiKind::cluster_roles, std::move(role));
 
+    boost::json::object webhooks;
+    object_at(webhooks, {"metadata"})["name"] = "virt-scout-grace";
+    webhooks["webhooks"].emplace_array().emplace_back(
+        boost::json::object{{"name", "prestop.virt-scout.io"}});
+    api.store().create(ApiKind::mutating_webhooks, std::move(webhooks));
+
     boost::json::object config;
     object_at(config, {"metadata"})["name"] = kube::ScoutConfig::name_in_force;
-    object_at(config, {"spec", "evacuation"}) = {{"mode", "act"}, {"escalation", escalation}};
+    object_at(config, {"spec", "evacuation"}) = {
+        {"mode", mode}, {"escalation", escalation}, {"plugin", plugin}};
     api.store().create(ApiKind::configs, std::move(config));
 }
 

@@ -39,8 +39,9 @@ private:
     Parts parts_;
 };
 
-/// Creates what the replicas read of an installation: their ClusterRole, and a ScoutConfig in mode
-/// act.
-void install_scout(ApiServer& api, const std::string& escalation = "none");
+/// Creates what the replicas read of an installation: their ClusterRole, the webhook for the
+/// preStop hook, and a ScoutConfig.
+void install_scout(ApiServer& api, const std::string& escalation = "none",
+                   const std::string& plugin = "always", const std::string& mode = "act");
 
 }  // namespace scout::simulation

@@ -7,13 +7,14 @@ It has only the fields that the values set, so that kubectl and `scoutctl trust 
   {{- fail "set evacuation.mode instead of scoutConfig.spec.evacuation.mode" -}}
 {{- end -}}
 {{- if $mode -}}{{- $spec = merge $spec (dict "evacuation" (dict "mode" $mode)) -}}{{- end -}}
+{{- with .Values.evacuation.plugin -}}{{- $spec = mergeOverwrite $spec (dict "evacuation" (dict "plugin" .)) -}}{{- end -}}
 {{- if include "virt-scout.exporterFlag" (list . "only") -}}
   {{- if or $spec .Values.preflight.enabled -}}
-    {{- fail "evacuation.mode, scoutConfig.spec and preflight.enabled need the agents; set exporter.only=false" -}}
+    {{- fail "evacuation.mode, evacuation.plugin, scoutConfig.spec and preflight.enabled need the agents; set exporter.only=false" -}}
   {{- end -}}
 {{- else if .Values.scoutConfig.create -}}
   {{- $config := include "virt-scout.read" (list . "scoutconfig.yaml") | fromJsonArray | first -}}
   {{- include "virt-scout.print" (list . (set $config "spec" $spec)) -}}
 {{- else if $spec -}}
-  {{- fail "evacuation.mode and scoutConfig.spec need scoutConfig.create=true; set them in your own ScoutConfig instead" -}}
+  {{- fail "evacuation.mode, evacuation.plugin and scoutConfig.spec need scoutConfig.create=true; set them in your own ScoutConfig instead" -}}
 {{- end -}}
