@@ -25,13 +25,13 @@ constexpr const char* usage =
   trace    print the scenario, its trace and the programs' logs
   shrink   like trace, for a smaller scenario that fails in the same way
 --interference plays another series of seeds, which cannot be shrunk.
---known-limits also plays the combinations of faults that are known to fail.
+--older plays the Plugin and 0.9.0's hook, which can lose guests. --as-released also keeps its reserve.
 The exit code is 1 if a seed fails.
 )";
 
 struct Flags {
     bool interference = false;
-    bool known_limits = false;
+    Install install = Install::current;
 };
 
 Scenario shrink_failure(const Scenario& scenario) {
@@ -45,10 +45,9 @@ Scenario shrink_failure(const Scenario& scenario) {
 Outcome play_seed(std::string_view command, Flags flags, std::uint64_t seed) {
     const bool with_trace = command == "trace" || command == "shrink";
     if (flags.interference) {
-        return play_interference(seed, with_trace);
+        return play_interference(seed, flags.install, with_trace);
     }
-    auto scenario = random_scenario(seed);
-    scenario.avoids_known_limits = !flags.known_limits;
+    auto scenario = random_scenario(seed, flags.install);
     if (command == "shrink") {
         scenario = shrink_failure(scenario);
     }
@@ -101,8 +100,11 @@ int run_seeds(std::string_view command, Flags flags, std::uint64_t first, std::u
 
 int main(int argc, char** argv) try {
     std::vector<std::string_view> words(argv + 1, argv + argc);
-    const scout::simulation::Flags flags{.interference = std::erase(words, "--interference") > 0,
-                                         .known_limits = std::erase(words, "--known-limits") > 0};
+    using scout::simulation::Install;
+    scout::simulation::Flags flags{.interference = std::erase(words, "--interference") > 0};
+    flags.install = std::erase(words, "--older") > 0 ? Install::upgraded : flags.install;
+    flags.install = std::erase(words, "--as-released") > 0 ? Install::as_released : flags.install;
+    std::erase(words, "--known-limits");  // No seed avoids a fault.
     const auto commands = {"run", "digests", "trace", "shrink"};
     if ((words.size() == 2 || words.size() == 3) && std::ranges::count(commands, words[0]) > 0) {
         const auto first = scout::whole_number(words[1]);

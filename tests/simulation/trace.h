@@ -45,11 +45,12 @@ BOOST_DEFINE_FIXED_ENUM_CLASS(
     copy_aborted,       // on request
     migration_ended,    // the object is final or gone; `detail` is "Succeeded", "Failed" or ""
     // The product.
-    lease_renewed,  // `object` is the holder
-    reported,       // by an agent, of the pod `object`: the state, and the time until it cancels
-    events_read,    // those of a VMI, by a replica
-    node_excluded,  // from the Plugin
-    node_included,  //
+    lease_renewed,    // `object` is the holder
+    reported,         // by an agent, of the pod `object`: the state, and the time until it cancels
+    events_read,      // those of a VMI, by a replica
+    node_excluded,    // from the Plugin
+    node_included,    //
+    request_refused,  // one of KubeVirt or a kubelet, by a webhook
     // The scenario. `detail` is the fault's Action, and `span` its length.
     fault_began, fault_ended,
     stop_requested,  // any other stop is the work of the product or of KubeVirt

@@ -16,6 +16,7 @@ void CommandChecks::received(const agent::Request& request) {
     known_.heard_at = known_.received_at = scheduler_.now();
     if (const auto* const rules = std::get_if<agent::EvacuationRules>(&request)) {
         known_.rules = *rules;
+        known_.rules_at = scheduler_.now();
     } else if (const auto* const result = std::get_if<agent::EvacuationResult>(&request)) {
         take(*result);
     } else if (const auto* const facts = std::get_if<agent::EvacuationFacts>(&request)) {
@@ -93,7 +94,9 @@ void CommandChecks::check_request(const migration::EvacuationOrder& command, Ste
                 "is escalated without permission");
         return;
     }
-    require(known_.rules.mode == agent::EvacuationMode::act, "is migrated outside mode act");
+    // The agent may have decided just before the mode changed. The leader refuses that command.
+    require(known_.rules.mode == agent::EvacuationMode::act || scheduler_.now() == known_.rules_at,
+            "is migrated outside mode act");
     if (command.step == EvacuationStep::create_move) {
         require(!known_.may_migrate, "may get a second migration");
         known_.may_migrate = true;

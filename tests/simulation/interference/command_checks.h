@@ -31,6 +31,7 @@ public:
 private:
     struct Knowledge {
         agent::EvacuationRules rules;
+        SteadyTime rules_at{};
         SteadyTime heard_at{};
         SteadyTime received_at{};
         agent::EvacuationOrderMessage command;  ///< the last one

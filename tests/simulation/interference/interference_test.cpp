@@ -22,7 +22,7 @@ TEST(InterferenceTest, TheFirstSeedsReachEveryCheck) {
                                   "hopeless migrations", "withdrawals",
                                   "expired stops"};
     for (std::uint64_t seed = 1; seed <= 100 && !missing.empty(); ++seed) {
-        const auto outcome = play_interference(seed);
+        const auto outcome = play_interference(seed, Install::as_released);
         if (outcome.violation) {
             ADD_FAILURE() << "seed " << seed << " violates " << to_string(*outcome.violation);
         }

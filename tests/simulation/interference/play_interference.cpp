@@ -30,8 +30,9 @@ constexpr Duration check_interval{250};
 /// For a takeover, a reconnection and the agent's back-off.
 constexpr std::chrono::seconds outage_aftermath{35};
 
-Scenario interference_cluster(Dice& dice, std::uint64_t seed) {
-    Scenario scenario{.seed = seed, .cluster = {.slots_per_node = 5}};
+Scenario interference_cluster(Dice& dice, std::uint64_t seed, Install install) {
+    Scenario scenario{.seed = seed, .cluster = {.slots_per_node = 5}, .install = install};
+    dice.plugins = install != Install::current;
     scenario.cluster.accepts_stamp = dice.chance(0.2);
     scenario.escalation = dice.one_of({"none", "auto-converge", "pause", "post-copy"});
     scenario.watch_lag = dice.one_of({2ms, 200ms});
@@ -64,12 +65,12 @@ VmSpec awkward_vm(Dice& dice, const std::string& name) {
 
 class Interference {
 public:
-    Interference(std::uint64_t seed, bool with_trace)
+    Interference(std::uint64_t seed, Install install, bool with_trace)
         : dice_(~seed),
           scheduler_(seed),
           trace_(scheduler_, with_trace),
           logs_(scheduler_, trace_),
-          deployment_(scheduler_, trace_, interference_cluster(dice_, seed)) {
+          deployment_(scheduler_, trace_, interference_cluster(dice_, seed, install)) {
         for (const auto* name : {"a", "b", "c", "d", "e"}) {
             model_.add_vm(awkward_vm(dice_, name));
             const auto& vm = model_.vm(name);
@@ -94,7 +95,7 @@ public:
             plan_vm(name);
         }
         plan_cluster();
-        while (!findings_.outcome.violation && scheduler_.elapsed() < 130s) {
+        while (!findings_.outcome.violation && scheduler_.elapsed() < 150s) {
             scheduler_.run_for(check_interval);
             for (auto& [name, subject] : subjects_) {
                 check(subject);
@@ -103,7 +104,7 @@ public:
         for (const auto& [name, subject] : subjects_) {
             const auto* const found = evacuation(subject);
             findings_.require(
-                found == nullptr || found->is_over() || scheduler_.now() < found->stop_by() + 25s,
+                found == nullptr || found->is_over() || scheduler_.now() < found->killed_at() + 15s,
                 Property::settles, name, "has an evacuation that never ends");
         }
         findings_.outcome.digest = trace_.digest();
@@ -312,8 +313,8 @@ private:
 
 }  // namespace
 
-Outcome play_interference(std::uint64_t seed, bool with_trace) {
-    return Interference{seed, with_trace}.run();
+Outcome play_interference(std::uint64_t seed, Install install, bool with_trace) {
+    return Interference{seed, install, with_trace}.run();
 }
 
 }  // namespace scout::simulation

@@ -9,6 +9,7 @@ namespace scout::simulation {
 
 /// Stops the VMs of one node while users, administrators and errors interfere at random. Guests
 /// may be lost here, so it checks only the agent's commands and withdrawals.
-[[nodiscard]] Outcome play_interference(std::uint64_t seed, bool with_trace = false);
+[[nodiscard]] Outcome play_interference(std::uint64_t seed, Install install,
+                                        bool with_trace = false);
 
 }  // namespace scout::simulation

@@ -15,7 +15,6 @@ using migration::EvacuationState;
 
 /// For a poll of the launcher, and a few commands.
 constexpr std::chrono::seconds reaction_time{4};
-constexpr std::chrono::seconds shutdown_reserve{10};
 /// For the agent to measure the speed of a copy.
 constexpr std::chrono::seconds measuring_time{16};
 
@@ -55,11 +54,10 @@ void WithdrawalChecks::check(const migration::Evacuation& evacuation, SteadyTime
     if (!source_.has_guest() || !vm_.vmi || vm_.vmi->deleting || is_final(*vm_.vmi)) {
         return;
     }
-    if (now >= stop_by_ + shutdown_reserve) {
-        require(
-            evacuation.is_over() ||
-                now < std::max(stop_by_ + shutdown_reserve, deadline_changed_at_) + Duration{1'000},
-            "expired stops", "has an evacuation that outlasts its grace period");
+    if (now >= evacuation.killed_at()) {
+        require(evacuation.is_over() ||
+                    now < std::max(evacuation.killed_at(), deadline_changed_at_) + Duration{1'000},
+                "expired stops", "has an evacuation that outlasts its grace period");
     } else if (!post_copy_) {
         if (before == EvacuationState::given_up && given_up_at_ != SteadyTime{} &&
             source_.is_copying() && now > started_at_ + reaction_time) {
@@ -103,7 +101,8 @@ void WithdrawalChecks::check_migration(const migration::Evacuation& evacuation,
     const auto since = std::max(calm_since, drained_ ? handed_off_at_ : created_at_);
     const bool in_time = since < evacuation.cancel_at() - reaction_time;
     if (in_time && vm_.spec.abort_time < Duration{2'000}) {
-        require(!source_.is_copying(), "kept reserves",
+        // KubeVirt aborts only a running migration, so it may copy a guest that is shutting down.
+        require(!source_.is_copying() || vm_.shuts_down, "kept reserves",
                 "is copied during its reserve, although it aborts quickly");
     }
     const auto migration = unfinished_migration(vm_);

@@ -125,7 +125,7 @@ void ClusterModel::add_vm(const VmSpec& spec) {
     auto pod = launcher_manifest(model, spec.node);
     object_at(pod, {"status"})["phase"] = "Running";
     if (spec.prestop) {
-        add_prestop_hook(pod);
+        add_hook(pod);
     }
     store.create(ApiKind::pods, std::move(pod));
     store.create(ApiKind::vmis, vmi_manifest(model));
@@ -289,11 +289,20 @@ void ClusterModel::on_vmi(Workers& workers, const ApiChange& change) {
         string_at(migration_state(before), {"migrationUid"})) {
         record(Happened::handed_off, model, unfinished_migration(model));
     }
-    for (auto& [name, handler] : workers.handlers) {
-        handler.wake();
+    const auto update_caches = [this, &workers, vmi = model.vmi] {
+        workers.vm.cached_vmi = vmi;
+        for (auto& [name, handler] : workers.handlers) {
+            handler.wake();
+        }
+        workers.wake_controllers();
+        wake_evacuations(workers.vm);
+    };
+    if (context_.spec.cache_lag == Duration{}) {
+        update_caches();
+    } else {
+        workers.wake_controllers();
+        context_.scheduler.after(context_.spec.cache_lag, update_caches);
     }
-    workers.wake_controllers();
-    wake_evacuations(model);
 }
 
 void ClusterModel::on_pod(Workers& workers, const ApiChange& change) {

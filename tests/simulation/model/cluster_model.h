@@ -10,6 +10,7 @@
 
 #include "simulation/api/request.h"
 #include "simulation/model/context.h"
+#include "simulation/model/manifests.h"
 #include "simulation/model/node_model.h"
 #include "simulation/model/specs.h"
 
@@ -34,6 +35,8 @@ public:
     /// Evacuation marks of running VMIs, virt-scout's policies, and unfinished migrations.
     [[nodiscard]] std::vector<std::string> leftovers() const;
 
+    /// Gives a VM's first pod its preStop hook. Later pods pass the real webhook.
+    std::function<void(boost::json::object&)> add_hook = add_older_hook;
     /// The VM runs at once, even during an outage.
     void add_vm(const VmSpec& spec);
 

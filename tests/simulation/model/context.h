@@ -25,6 +25,8 @@ struct VmModel {
     std::vector<ApiObjectPtr> migrations;                            ///< oldest first
     std::map<std::string, LauncherProcess*, std::less<>> launchers;  ///< by pod name
     LauncherProcess* guest = nullptr;  ///< where the guest runs; null once it has ended
+    bool shuts_down = false;           ///< its guest has seen the power button
+    ApiObjectPtr cached_vmi;           ///< as virt-handler and the evacuation controller see it
     unsigned rendered_pods = 0;
     unsigned started_copies = 0;
     bool creating_target = false;  ///< virt-controller's request is under way

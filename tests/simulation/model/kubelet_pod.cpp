@@ -20,8 +20,6 @@ constexpr Duration min_pod_grace{1'000};
 /// The kubelet repeats failed writes at this interval.
 constexpr Duration kubelet_retry{10'000};
 constexpr unsigned event_attempts = 12;
-constexpr Duration first_line_timeout{3'000};
-constexpr Duration plain_hold_lease{4'000};
 
 const boost::json::object& compute_container(const ApiObject& pod) {
     return pod.json.at("spec").at("containers").at(0).as_object();
@@ -120,41 +118,12 @@ void KubeletPod::stop(Duration grace, std::string_view cause) {
         return;
     }
     stop_ = Stop::in_hook;
-    launcher_.record(Happened::hook_started);
-    renew_lease(first_line_timeout);
-    context().scheduler.at(grace_ends_, [this] { end_hook(Happened::hook_lapsed, "grace"); });
-    node_.folder_changes.tell(pod_->uid);
-}
-
-void KubeletPod::renew_lease(Duration lease) {
-    fifo_changed_ = context().scheduler.wall();
-    context().scheduler.cancel(lease_);
-    lease_ = context().scheduler.after(lease, [this] { end_hook(Happened::hook_lapsed, "lease"); });
-}
-
-bool KubeletPod::write_fifo(std::string_view line) {
-    if (!hook_runs()) {
-        return false;
-    }
-    if (line == "hold\n") {
-        renew_lease(plain_hold_lease);
-    } else if (line.starts_with("hold ")) {
-        line.remove_suffix(1);
-        renew_lease(
-            std::chrono::seconds{whole_number(line.substr(line.find(' ') + 1)).value_or(0)});
-    } else {
-        context().scheduler.after(Duration{20},
-                                  [this] { end_hook(Happened::hook_released, "agent"); });
-    }
-    return true;
-}
-
-void KubeletPod::end_hook(Happened what, std::string_view detail) {
-    if (hook_runs()) {
-        launcher_.record(what, detail);
+    hook_.emplace(context().scheduler, launcher_, hook_version(pod_->json), [this] {
         signal();
         node_.folder_changes.tell(pod_->uid);
-    }
+    });
+    context().scheduler.at(grace_ends_, [this] { hook_->kill(Happened::hook_lapsed, "grace"); });
+    node_.folder_changes.tell(pod_->uid);
 }
 
 void KubeletPod::signal() {
@@ -181,7 +150,9 @@ void KubeletPod::on_arrival() {
 }
 
 void KubeletPod::on_exit() {
-    end_hook(Happened::hook_released, "exit");
+    if (hook_) {
+        hook_->kill(Happened::hook_released, "exit");
+    }
     node_.running_evictions -= evicted_ ? 1 : 0;
     finished_at_ = context().timestamp();
     delete_at_ = context().scheduler.now() + vm().spec.final_deletion_time;

@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "simulation/model/launcher_process.h"
 #include "simulation/model/node_model.h"
+#include "simulation/model/prestop_hook.h"
 #include "simulation/model/reconciler.h"
 
 namespace scout::simulation {
@@ -27,10 +29,8 @@ public:
     /// A node-pressure eviction, with the node's grace period.
     void evict();
 
-    [[nodiscard]] bool hook_runs() const { return stop_ == Stop::in_hook; }
-    [[nodiscard]] WallTime fifo_changed() const { return fifo_changed_; }
-    /// Returns false if the hook has ended.
-    bool write_fifo(std::string_view line);
+    /// Null unless it runs.
+    [[nodiscard]] PreStopHook* hook() { return hook_ && hook_->runs() ? &*hook_ : nullptr; }
 
 private:
     enum class Stop : std::uint8_t { none, in_hook, signalled, killed };
@@ -40,8 +40,6 @@ private:
 
     void start();
     void stop(Duration grace, std::string_view cause);
-    void renew_lease(Duration lease);
-    void end_hook(Happened what, std::string_view detail);
     void signal();
     void on_arrival();
     void on_exit();
@@ -55,8 +53,7 @@ private:
     bool evicted_ = false;
     bool removed_ = false;
     SteadyTime grace_ends_{};
-    Scheduler::EventId lease_;
-    WallTime fifo_changed_{};
+    std::optional<PreStopHook> hook_;
     WallTime finished_at_{};
     SteadyTime delete_at_{};
 };

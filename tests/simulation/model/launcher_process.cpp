@@ -92,16 +92,19 @@ void LauncherProcess::press_power_button(std::string_view caller) {
         button_waits_until_ = scheduler_.now() + job_wait_limit;
         return;
     }
+    begin_shutdown(caller);
+    if (has_guest() && !domain_.first_shutdown_request) {
+        domain_.first_shutdown_request = node_.context.timestamp();
+        listeners_.changed();
+    }
+}
+
+void LauncherProcess::begin_shutdown(std::string_view caller) {
     if (!has_guest()) {
         return;
     }
     record(Happened::power_button, caller);
-    if (domain_.first_shutdown_request) {
-        return;
-    }
-    domain_.first_shutdown_request = node_.context.timestamp();
-    listeners_.changed();
-    if (const auto time = spec().shutdown_time) {
+    if (const auto time = spec().shutdown_time; !std::exchange(vm_.shuts_down, true) && time) {
         // A guest that migrates meanwhile finishes its shutdown on the target.
         scheduler_.after(*time, [this] {
             if (vm_.guest != nullptr) {

@@ -47,6 +47,11 @@ public:
     /// Null if none is defined.
     [[nodiscard]] const launcher::Domain* domain() const { return defined_ ? &domain_ : nullptr; }
     [[nodiscard]] bool is_copying() const { return target_ != nullptr; }
+    [[nodiscard]] bool is_receiving() const { return source_ != nullptr; }
+    [[nodiscard]] bool is_in_post_copy() const {
+        return is_copying() && copy_.metadata.mode == "PostCopy";
+    }
+    [[nodiscard]] SteadyTime copy_began() const { return copy_.began; }
     [[nodiscard]] bool was_aborted() const { return copy_.aborting; }
     [[nodiscard]] std::optional<SteadyTime> arrived_at() const { return arrived_at_; }
 
@@ -64,6 +69,9 @@ public:
     void set_hanging(bool hangs);
     /// Its node's virt-handler has ended.
     void lose_proxy();
+
+    /// The power button through libvirt, which virt-launcher does not notice.
+    void begin_shutdown(std::string_view caller);
 
     // The command socket.
     void press_power_button(std::string_view caller);

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/evacuation/stop_hook_patch.h"
 #include "kube/kubevirt/stop_hook.h"
 #include "simulation/model/fields.h"
+#include "tests/cluster/json_patch.h"
 
 namespace scout::simulation {
 
@@ -34,7 +36,7 @@ object cluster_migration_settings(const ClusterSpec& spec) {
 object kubevirt_manifest(const ClusterSpec& spec) {
     object kubevirt{
         {"metadata", object{{"name", "kubevirt"}, {"namespace", kubevirt_namespace}}},
-        {"status", object{{"phase", "Deployed"}, {"observedKubeVirtVersion", "v1.9.0"}}}};
+        {"status", object{{"phase", "Deployed"}, {"observedKubeVirtVersion", spec.version}}}};
     auto& configuration = object_at(kubevirt, {"spec", "configuration"});
     configuration["migrations"] = cluster_migration_settings(spec);
     if (spec.plugins) {
@@ -101,10 +103,24 @@ object launcher_manifest(VmModel& vm, std::string_view node) {
     return pod;
 }
 
-void add_prestop_hook(object& pod) {
+void add_older_hook(object& pod) {
     auto& compute = object_at(pod, {"spec"}).at("containers").as_array().front().as_object();
     object_at(compute, {"lifecycle", "preStop", "exec"})["command"] =
         array{"/bin/bash", "-c", kube::stop_hook_marker};
+}
+
+void add_current_hook(object& pod) {
+    auto text = boost::json::serialize(pod);
+    const auto decoded = kube::decode_new_pod(kube::PaddedText::of(text)).value();
+    const auto patch =
+        cluster::add_stop_hooks(decoded, cluster::reserve_of(decoded, {}, nullptr)).patch;
+    pod = cluster::test::patched(pod, patch).as_object();
+}
+
+unsigned hook_version(const object& pod) {
+    const auto& script =
+        pod.at("spec").at_pointer("/containers/0/lifecycle/preStop/exec/command/2");
+    return script.as_string().find("# version 3") != boost::json::string::npos ? 3 : 2;
 }
 
 object migration_manifest(const VmModel& vm, std::string_view prefix) {

@@ -28,7 +28,11 @@ inline constexpr std::string_view kubevirt_namespace = "kubevirt";
 [[nodiscard]] boost::json::object vmi_manifest(const VmModel& vm);
 /// The VM's next launcher pod. Without a node, it is unschedulable.
 [[nodiscard]] boost::json::object launcher_manifest(VmModel& vm, std::string_view node);
-void add_prestop_hook(boost::json::object& pod);
+/// The preStop hook of 0.8.0 and 0.9.0.
+void add_older_hook(boost::json::object& pod);
+/// What the webhook does with the default settings.
+void add_current_hook(boost::json::object& pod);
+[[nodiscard]] unsigned hook_version(const boost::json::object& pod);
 [[nodiscard]] boost::json::object migration_manifest(const VmModel& vm, std::string_view prefix);
 [[nodiscard]] boost::json::object evacuation_manifest(const VmModel& vm);
 [[nodiscard]] boost::json::object post_copy_policy_manifest(const VmSpec& vm,

@@ -37,12 +37,12 @@ Task<agent::StopHookScan> SimulatedFifos::open(std::vector<std::string> pods) {
     agent::StopHookScan scan;
     for (const auto& uid : pods) {
         const auto found = node_.pod_folders.find(uid);
-        if (found != node_.pod_folders.end() && found->second->hook_runs()) {
+        if (found != node_.pod_folders.end() && found->second->hook() != nullptr) {
             auto* const pod = found->second;
             scan.opened[uid] = {
                 .write = [this, pod](std::string_view line) { return write(*pod, line); },
-                .changed = pod->fifo_changed(),
-                .version = 2};
+                .changed = pod->hook()->fifo_changed(),
+                .version = pod->hook()->version()};
         }
     }
     co_return scan;
@@ -53,7 +53,7 @@ bool SimulatedFifos::write(KubeletPod& pod, std::string_view line) {
         return false;
     }
     node_.context.trace.note(pod.object().uid, line.substr(0, line.find('\n')));
-    return pod.write_fifo(line);
+    return pod.hook() != nullptr && pod.hook()->write_fifo(line);
 }
 
 }  // namespace scout::simulation

@@ -62,6 +62,8 @@ struct ClusterSpec {
     Duration folder_removal_time{2'000};  ///< a pod's folder outlasts its launcher by this time
     /// KubeVirt 1.9 fills a free slot at once. The fault run's stand-in waits for the next retry.
     bool fills_slots_at_once = true;
+    Duration cache_lag{0};  ///< of the VMIs that virt-handler and the evacuation controller read
+    std::string version = "v1.9.0";  ///< v1.6.0 cannot cancel an evacuation
 };
 
 }  // namespace scout::simulation

@@ -54,8 +54,8 @@ ApiReply admit_eviction(ModelContext& context, const ApiReview& review) {
 
 ApiReply cancel_evacuation(ModelContext& context, const ApiReview& review) {
     const auto* const vm = existing_vm(context, review.request.name);
-    if (vm == nullptr) {
-        return {.status = 404, .message = "the VMI was not found"};
+    if (vm == nullptr || context.spec.version == "v1.6.0") {
+        return {.status = 404, .message = "not found"};
     }
     if (context.tainted_nodes.contains(vmi_node(*vm->vmi))) {
         return {.status = 400, .message = "the node has the drain taint"};

@@ -19,7 +19,7 @@ constexpr Duration plugin_call_timeout{5'000};
 constexpr Duration power_button_interval{5'000};
 
 CopyOptions copy_options(const VmModel& vm) {
-    const auto& state = migration_state(*vm.vmi);
+    const auto& state = migration_state(*vm.cached_vmi);
     const auto& settings = state.at("migrationConfiguration").as_object();
     const auto allows = [&settings](std::string_view key, bool otherwise) {
         return settings.contains(key) ? settings.at(key).as_bool() : otherwise;
@@ -46,7 +46,7 @@ void HandlerLifecycle::reconcile() {
         return;
     }
     const auto* const domain = launcher_->domain();
-    const auto vmi = vm().vmi;
+    const auto vmi = vm().cached_vmi;
     if (domain != nullptr && launcher::has_moved_away(*domain)) {
         launcher_->undefine();
         return;
@@ -77,7 +77,7 @@ void HandlerLifecycle::reconcile() {
 
 bool HandlerLifecycle::plugin_applies() const {
     const auto plugin = context().api.store().get(ApiKind::plugins, {}, cluster::hook_plugin_name);
-    if (!plugin || !context().spec.plugins || vm().vmi->deleting) {
+    if (!plugin || !context().spec.plugins || vm().cached_vmi->deleting) {
         return false;
     }
     const auto& hook = plugin->json.at("spec").at("nodeHooks").at(0).as_object();
@@ -89,7 +89,7 @@ bool HandlerLifecycle::plugin_applies() const {
 }
 
 void HandlerLifecycle::call_plugin() {
-    const auto finish_call = [this, vmi = vm().vmi, resume = suspend()](
+    const auto finish_call = [this, vmi = vm().cached_vmi, resume = suspend()](
                                  bool allowed, const std::string& message) {
         resume([this, &vmi, allowed, &message] {
             if (allowed) {
@@ -111,7 +111,7 @@ void HandlerLifecycle::call_plugin() {
     context().scheduler.after(node_.plugin_socket ? plugin_call_timeout : plugin_dial_timeout,
                               [finish_call] { finish_call(false, {}); });
     if (node_.plugin_socket) {
-        node_.plugin_socket(vm().vmi->text(), finish_call);
+        node_.plugin_socket(vm().cached_vmi->text(), finish_call);
     }
 }
 
@@ -152,10 +152,11 @@ void HandlerLifecycle::report(const ApiObject& vmi, std::string_view phase,
 }
 
 void HandlerMigration::reconcile() {
-    if (!node_.handler_runs || !vm().vmi || vm().vmi->deleting || is_final(*vm().vmi)) {
+    if (!node_.handler_runs || !vm().cached_vmi || vm().cached_vmi->deleting ||
+        is_final(*vm().cached_vmi)) {
         return;
     }
-    const auto& state = migration_state(*vm().vmi);
+    const auto& state = migration_state(*vm().cached_vmi);
     const auto source = vm().launchers.find(string_at(state, {"sourcePod"}));
     const auto target = vm().launchers.find(string_at(state, {"targetPod"}));
     if (source == vm().launchers.end() || target == vm().launchers.end()) {
@@ -170,7 +171,7 @@ void HandlerMigration::reconcile() {
 
 /// A start that is not reported before the domain disappears is never reported.
 void HandlerMigration::run_source(LauncherProcess& source, LauncherProcess& target) {
-    const auto& state = migration_state(*vm().vmi);
+    const auto& state = migration_state(*vm().cached_vmi);
     const auto* const domain = source.domain();
     if (domain == nullptr) {
         return;
@@ -190,7 +191,7 @@ void HandlerMigration::run_source(LauncherProcess& source, LauncherProcess& targ
 }
 
 void HandlerMigration::report_progress(const launcher::MigrationMetadata& copy, bool aborted) {
-    update(ApiKind::vmis, *vm().vmi, [copy, aborted](boost::json::object& vmi) {
+    update(ApiKind::vmis, *vm().cached_vmi, [copy, aborted](boost::json::object& vmi) {
         auto& state = object_at(vmi, {"status", "migrationState"});
         state["startTimestamp"] = rfc3339(copy.start.value_or(WallTime{}));
         state["mode"] = copy.mode;
@@ -206,7 +207,7 @@ void HandlerMigration::report_progress(const launcher::MigrationMetadata& copy, 
 }
 
 void HandlerMigration::run_target(LauncherProcess& target) {
-    const auto& state = migration_state(*vm().vmi);
+    const auto& state = migration_state(*vm().cached_vmi);
     if (!target.runs()) {
         return;
     }
@@ -215,7 +216,7 @@ void HandlerMigration::run_target(LauncherProcess& target) {
     } else if (!state.contains("targetNodeAddress")) {
         const auto ready = context().scheduler.now() + vm().spec.prepare_time;
         if (has_reached(prepared_at_.try_emplace(target.pod_uid(), ready).first->second)) {
-            update(ApiKind::vmis, *vm().vmi, [this](boost::json::object& vmi) {
+            update(ApiKind::vmis, *vm().cached_vmi, [this](boost::json::object& vmi) {
                 object_at(vmi, {"status", "migrationState"})["targetNodeAddress"] = node_.name;
             });
         }
@@ -227,7 +228,7 @@ void HandlerMigration::run_target(LauncherProcess& target) {
 }
 
 void HandlerMigration::report_arrival() {
-    update(ApiKind::vmis, *vm().vmi,
+    update(ApiKind::vmis, *vm().cached_vmi,
            [this, now = rfc3339(context().timestamp())](boost::json::object& vmi) {
                object_at(vmi, {"metadata", "labels"})["kubevirt.io/nodeName"] = node_.name;
                auto& status = object_at(vmi, {"status"});

@@ -76,8 +76,8 @@ void VmiController::report_pods(const ApiObject& current) {
 }
 
 void EvacuationController::reconcile() {
-    const auto vmi = vm().vmi;
-    if (!vmi || vmi->deleting || is_final(*vmi) || !must_leave(context(), *vmi) ||
+    const auto vmi = vm().cached_vmi;
+    if (!vmi || !vm().vmi || vmi->deleting || is_final(*vmi) || !must_leave(context(), *vmi) ||
         is_migrating(*vmi)) {
         return;
     }

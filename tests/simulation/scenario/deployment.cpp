@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "simulation/scenario/deployment.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -45,7 +46,12 @@ Deployment::Deployment(Scheduler& scheduler, Trace& trace, const Scenario& scena
     api_.store().observe(std::bind_front(&Deployment::trace_change, this));
     api_.on_request = std::bind_front(&Deployment::trace_request, this);
     network_.on_agent_message = std::bind_front(&Deployment::trace_message, this);
-    install_scout(api_, scenario.escalation);
+    api_.on_reply = std::bind_front(&Deployment::trace_reply, this);
+    if (scenario.install == Install::stock) {
+        model_.add_hook = [](boost::json::object&) {};
+        return;
+    }
+    install(scenario);
     first_.start();
     second_.start();
     const auto cluster = with_nodes(scenario.cluster);
@@ -58,8 +64,30 @@ Deployment::Deployment(Scheduler& scheduler, Trace& trace, const Scenario& scena
     }
 }
 
+void Deployment::install(const Scenario& scenario) {
+    const bool is_older = scenario.install < Install::current;
+    install_scout(api_, scenario.escalation, is_older ? "always" : "auto",
+                  scenario.install == Install::observing ? "observe" : "act");
+    model_.add_hook = is_older ? add_older_hook : add_current_hook;
+    if (scenario.install == Install::as_released) {
+        api_.store().update(
+            ApiKind::configs, {}, kube::ScoutConfig::name_in_force,
+            [](auto& config) { object_at(config, {"spec", "evacuation"})["reserveSeconds"] = 10; });
+    }
+}
+
+std::function<void()> Deployment::kill_all() {
+    std::vector starts{kill_program(first_), kill_program(second_)};
+    for (auto& [node, agent] : agents_) {
+        starts.push_back(kill_program(agent));
+    }
+    return [starts] { std::ranges::for_each(starts, [](const auto& start) { start(); }); };
+}
+
 std::function<void()> Deployment::inject(const Step& step, const std::string& node) {
     switch (step.action) {
+        case Action::kill_scout:
+            return kill_all();
         case Action::kill_agent:
             return kill_program(agents_.at(node));
         case Action::pause_agent:
@@ -179,6 +207,14 @@ void Deployment::trace_request(const std::string& client, const kube::HttpReques
     if (const auto found = target.find(selector); found != std::string::npos) {
         const auto rest = target.substr(found + selector.size());
         trace_.record({.what = Happened::events_read, .vm = rest.substr(0, rest.find('&'))});
+    }
+}
+
+void Deployment::trace_reply(const ApiRequest& request, const ApiReply& reply) {
+    const bool is_race = reply.status == 404 || reply.status == 409;
+    if (request.user != ApiUser::aggregator && reply.status >= 400 && !is_race) {
+        trace_.record(
+            {.what = Happened::request_refused, .object = request.name, .detail = reply.message});
     }
 }
 

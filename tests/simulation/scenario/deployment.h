@@ -36,10 +36,13 @@ private:
     [[nodiscard]] std::function<void()> partition(const std::vector<std::string>& from_api,
                                                   const std::vector<std::string>& from_rpc,
                                                   bool reset);
+    void install(const Scenario& scenario);
+    [[nodiscard]] std::function<void()> kill_all();
     void stall_watches(const Step& step);
     void trace_change(const ApiChange& change);
     void trace_exclusions(const ApiChange& plugin);
     void trace_request(const std::string& client, const kube::HttpRequest& request);
+    void trace_reply(const ApiRequest& request, const ApiReply& reply);
     void trace_message(const std::string& node, const agent::Message& message);
 
     Trace& trace_;

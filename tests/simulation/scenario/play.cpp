@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +13,6 @@
 #include <boost/describe/enum_to_string.hpp>
 
 #include "simulation/scenario/deployment.h"
-#include "simulation/scenario/known_limits.h"
 #include "simulation/scenario/log_capture.h"
 
 namespace scout::simulation {
@@ -26,7 +26,7 @@ constexpr std::chrono::seconds warm_up_time{15};
 constexpr std::chrono::seconds recovery_time{30};
 /// After a migration, for the deletion of its source pod and for late commands.
 constexpr std::chrono::seconds linger_time{12};
-constexpr std::chrono::minutes phase_limit{8};
+constexpr std::chrono::minutes phase_limit{15};
 
 class Player {
 public:
@@ -39,7 +39,7 @@ public:
         trace_.subscribe(std::bind_front(&Player::receive, this));
     }
 
-    Outcome run() {
+    void run() {
         scheduler_.run_for(install_time);
 
         for (const auto& vm : scenario_.must_survive) {
@@ -47,7 +47,11 @@ public:
         }
         run_phase(scenario_.faults);
         run_phase(scenario_.quiet);
-        coverage_["excused"] = properties_.excused();
+    }
+
+    [[nodiscard]] const Properties& properties() const { return properties_; }
+
+    [[nodiscard]] Outcome outcome() const {
         return {.violation = properties_.violation(),
                 .digest = trace_.digest(),
                 .coverage = coverage_,
@@ -56,13 +60,14 @@ public:
 
 private:
     void run_phase(const Phase& phase) {
-        if (phase.vms.empty() || properties_.violation()) {
+        if (phase.vms.empty()) {
             return;
         }
         waiting_.clear();
         eviction_grace_ = phase.eviction_grace;
         for (const auto& vm : phase.vms) {
             vms_[vm.name] = vm;
+            properties_.add_vm(vm);
             deployment_.model().add_vm(vm);
         }
         scheduler_.run_for(warm_up_time);
@@ -74,9 +79,8 @@ private:
             }
         }
         const auto limit = scheduler_.now() + phase_limit;
-        while (!properties_.violation() && !has_settled() && scheduler_.now() < limit) {
+        while (!has_settled() && scheduler_.now() < limit) {
             scheduler_.run_for(std::chrono::seconds{1});
-            avoid_known_limits();
         }
         properties_.check_settled(trace_.now(), deployment_.leftovers());
     }
@@ -141,11 +145,6 @@ private:
         if (faults_.contains(lane)) {
             return;
         }
-        if (scenario_.avoids_known_limits &&
-            limits_.forbids({.action = step.action, .node = node, .began = trace_.now()})) {
-            ++coverage_["avoided"];
-            return;
-        }
         stay_busy(step.lasts + recovery_time);
         const std::string name = boost::describe::enum_to_string(step.action, "?");
         ++coverage_[name];
@@ -156,53 +155,61 @@ private:
                           .detail = name,
                           .span = step.lasts};
         trace_.record(event);
-        faults_[lane] = {.event = event,
-                         .heal = deployment_.inject(step, node),
-                         .end = scheduler_.after(step.lasts, [this, lane] { end_fault(lane); })};
+        faults_.insert(lane);
+        scheduler_.after(step.lasts, [this, lane, event, heal = deployment_.inject(step, node)] {
+            faults_.erase(lane);
+            auto ended = event;
+            ended.what = Happened::fault_ended;
+            trace_.record(ended);
+            heal();
+        });
     }
-
-    void end_fault(Lane lane) {
-        auto fault = std::move(faults_.extract(lane).mapped());
-        scheduler_.cancel(fault.end);
-        fault.event.what = Happened::fault_ended;
-        trace_.record(fault.event);
-        fault.heal();
-    }
-
-    void avoid_known_limits() {
-        const auto fault = faults_.find(Lane::agent);
-        if (scenario_.avoids_known_limits && fault != faults_.end() &&
-            limits_.needs_agent(fault->second.event.node, trace_.now())) {
-            ++coverage_["avoided"];
-            end_fault(Lane::agent);
-        }
-    }
-
-    struct ActiveFault {
-        Event event;
-        std::function<void()> heal;
-        Scheduler::EventId end;
-    };
 
     const Scenario& scenario_;
     Scheduler scheduler_;
     Trace trace_;
     LogCapture logs_;
-    Properties properties_;
-    KnownLimits limits_{properties_, scenario_};
+    Properties properties_{scenario_.install};
     Coverage coverage_;
     std::map<std::string, VmSpec> vms_;
     std::vector<Step> waiting_;  ///< for their events
-    std::map<Lane, ActiveFault> faults_;
+    std::set<Lane> faults_;
     SteadyTime busy_until_;
     std::chrono::seconds eviction_grace_{0};
     Deployment deployment_;
 };
 
+std::pair<Outcome, Properties> play_once(const Scenario& scenario, bool with_trace) {
+    Player player{scenario, with_trace};
+    player.run();
+    return {player.outcome(), player.properties()};
+}
+
+Scenario on_stock(Scenario scenario) {
+    scenario.install = Install::stock;
+    std::erase_if(scenario.faults.steps, [](const Step& step) {
+        const auto lane = lane_of(step.action);
+        return lane == Lane::agent || lane == Lane::leader || lane == Lane::caches;
+    });
+    return scenario;
+}
+
 }  // namespace
 
 Outcome play(const Scenario& scenario, bool with_trace) {
-    return Player{scenario, with_trace}.run();
+    auto [outcome, properties] = play_once(scenario, with_trace);
+    if (properties.killed().empty() || scenario.install > Install::current) {
+        return outcome;
+    }
+    const auto stock = play_once(on_stock(scenario), false).second;
+    for (const auto& [vm, time] : properties.killed()) {
+        if (!stock.killed().contains(vm)) {
+            ++outcome.coverage["worse_than_stock"];
+            properties.check_loss(vm);
+        }
+    }
+    outcome.violation = properties.violation();
+    return outcome;
 }
 
 }  // namespace scout::simulation

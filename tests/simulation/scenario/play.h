@@ -11,7 +11,8 @@
 
 namespace scout::simulation {
 
-/// How often each event and each action happened, by name. Also "steps", "excused" and "avoided".
+/// How often each event and each action happened, by name. Also "steps", and "worse_than_stock" for
+/// the killed guests that stock KubeVirt spares.
 using Coverage = std::map<std::string, std::uint64_t>;
 
 struct Outcome {
@@ -21,7 +22,7 @@ struct Outcome {
     std::string trace;  ///< with the programs' logs; empty unless requested
 };
 
-/// Runs a scenario until its end or its first violation.
+/// Runs a scenario to its end. If a guest is killed, it plays the scenario on stock KubeVirt too.
 [[nodiscard]] Outcome play(const Scenario& scenario, bool with_trace = false);
 
 }  // namespace scout::simulation

@@ -49,7 +49,7 @@ TEST(PlayTest, SeedsUseEveryAction) {
 
 TEST(PlayTest, ShrinkingKeepsOnlyWhatFails) {
     auto scenario = random_scenario(1);
-    scenario.avoids_known_limits = false;
+    scenario.install = Install::as_released;
     scenario.faults.steps.push_back({.action = Action::kill_api, .lasts = 99'200ms, .reset = true});
     const auto small = shrink(scenario, [](const Scenario& each) {
         return std::ranges::any_of(each.faults.steps,

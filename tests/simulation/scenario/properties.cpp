@@ -19,6 +19,9 @@ constexpr std::chrono::seconds abort_reserve{3};
 constexpr std::chrono::seconds longest_lease{15};
 constexpr std::chrono::seconds result_wait{10};
 constexpr std::chrono::seconds reconnect_wait{12};
+constexpr std::chrono::seconds unanswered_hook{3};
+/// What a guest can lose under a cap: an unanswered hook, and its calls to libvirt.
+constexpr Duration hook_delay = unanswered_hook + Duration{500};
 /// Agents and hooks poll once a second.
 constexpr std::chrono::seconds tolerance{2};
 
@@ -31,7 +34,7 @@ std::string to_string(const Violation& violation) {
 }
 
 Duration Properties::Stop::deadline() const {
-    return kill_at - guest_reserve;
+    return std::max<Duration>(kill_at - reserve, began + unanswered_hook);
 }
 
 void Properties::check(const Event& event) {
@@ -39,6 +42,11 @@ void Properties::check(const Event& event) {
     check_holds();
     outages_.add(event);
     check_takeover(event);
+    require(event.what != Happened::request_refused || install_ != Install::observing,
+            Property::observe_is_inert, event.object, "had a request refused");
+    if (event.what == Happened::guest_killed && !vms_[event.vm].post_copy_since) {
+        killed_.emplace(event.vm, now_);
+    }
     if (!event.vm.empty()) {
         check_vm(event, vms_[event.vm]);
         check_migration(event, vms_[event.vm]);
@@ -74,10 +82,14 @@ void Properties::check_holds() {
 void Properties::check_vm(const Event& event, Vm& vm) {
     switch (event.what) {
         case Happened::stop_began:
-            stops_.try_emplace(event.object, Stop{.vm = event.vm,
-                                                  .node = event.node,
-                                                  .began = now_,
-                                                  .kill_at = now_ + event.span});
+            stops_.try_emplace(
+                event.object,
+                Stop{.vm = event.vm,
+                     .node = event.node,
+                     .began = now_,
+                     .kill_at = now_ + event.span,
+                     .reserve = install_ == Install::current ? vm.grace : guest_reserve,
+                     .copied_before = vm.copying});
             vm.evacuated = false;
             break;
         case Happened::stop_requested:
@@ -132,6 +144,12 @@ void Properties::check_migration(const Event& event, Vm& vm) {
         case Happened::handed_off:
             vm.handed_off = true;
             break;
+        case Happened::copy_started:
+        case Happened::copy_failed:
+        case Happened::copy_aborted:
+        case Happened::guest_arrived:
+            vm.copying = event.what == Happened::copy_started;
+            break;
         case Happened::post_copy_started:
             vm.post_copy_since = now_;
             break;
@@ -151,6 +169,7 @@ void Properties::check_stop(const Event& event, Stop& stop) {
         case Happened::hook_started:
         case Happened::hook_released:
             stop.hook_runs = event.what == Happened::hook_started;
+            stop.hooked = stop.hooked || stop.hook_runs;
             break;
         case Happened::sigterm:
             stop.kill_at = std::min(stop.kill_at, now_ + event.span);
@@ -180,12 +199,29 @@ void Properties::check_stop(const Event& event, Stop& stop) {
 void Properties::check_shutdown(const Event& event, Stop& stop) {
     const bool first = !std::exchange(stop.judged, true);
     const bool killed = event.what == Happened::guest_killed;
-    if (killed || (first && now_ > stop.deadline() + tolerance)) {
-        const bool excused = outages_.excuses(stop.node, stop.deadline());
-        excused_ += excused && first ? 1 : 0;
-        require(excused, Property::shutdown_in_time, stop.vm,
+    if (install_ != Install::current) {
+        require(!killed && (!first || now_ <= stop.deadline() + tolerance),
+                Property::shutdown_in_time, stop.vm,
                 killed ? "was killed" : "was asked to shut down too late");
+    } else if (auto& vm = vms_[stop.vm];
+               first && stop.hooked && !stop.copied_before && !vm.post_copy_since) {
+        const bool got_grace = !killed && now_ + vm.grace <= stop.kill_at;
+        vm.got_whole_cap = !killed && !got_grace && now_ <= stop.began + hook_delay;
+        require(got_grace || vm.got_whole_cap, unless_alone(Property::whole_grace), stop.vm,
+                "got less than its grace period");
     }
+}
+
+void Properties::check_loss(const std::string& vm) {
+    now_ = killed_.at(vm);
+    require(vms_[vm].got_whole_cap, unless_alone(Property::never_worse), vm,
+            "was killed, but not on stock KubeVirt");
+}
+
+Property Properties::unless_alone(Property property) const {
+    const bool alone =
+        std::ranges::count(outages_.faults(), Action::kill_scout, &Outages::Fault::action) > 0;
+    return alone ? Property::ends_alone : property;
 }
 
 /// The lease that the agent wrote before its first fault must have been as long as the hold allows.
@@ -193,9 +229,15 @@ void Properties::check_lapse(const Stop& stop) {
     const auto faults = outages_.of_agent(stop.node);
     const auto last_write = (faults.empty() ? now_ : faults.front().began) - tolerance;
     const auto& post_copy = vms_[stop.vm].post_copy_since;
-    const auto hold_end = post_copy && *post_copy < last_write ? stop.kill_at : stop.deadline();
+    auto hold_end = post_copy && *post_copy < last_write ? stop.kill_at : stop.deadline();
+    Duration lease = longest_lease;
+    if (install_ == Install::current) {
+        hold_end = std::min<Duration>(stop.deadline() - abort_reserve, stop.reported_cancel_at);
+        // The agent arms the hook once it knows the stop's cause.
+        lease = last_write > stop.began + 2 * unanswered_hook ? stop.kill_at : lease;
+    }
     require(!stop.open || stop.reported != "moving" || stop.moving_since > last_write ||
-                now_ >= std::min(last_write + longest_lease, hold_end - tolerance),
+                now_ >= std::min(last_write + lease, hold_end - tolerance),
             Property::hold_lasts, stop.vm, "lost its hold to a short stall of the agent");
 }
 
@@ -244,7 +286,9 @@ void Properties::check_takeover(const Event& event) {
 
 void Properties::require(bool holds, Property property, const std::string& subject,
                          const char* otherwise) {
-    if (!holds && !violation_) {
+    // Without protection, guests are lost as on stock KubeVirt.
+    const bool applies = install_ != Install::observing || property == Property::observe_is_inert;
+    if (applies && !holds && !violation_) {
         violation_ = Violation{.property = property, .at = now_, .text = subject + " " + otherwise};
     }
 }

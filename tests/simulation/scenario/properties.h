@@ -18,7 +18,8 @@ namespace scout::simulation {
 /// README.md states each one.
 BOOST_DEFINE_FIXED_ENUM_CLASS(Property, std::uint8_t, one_migration, hold_ends, hold_lasts,
                               shutdown_in_time, guest_survives, true_reports, calm_takeover,
-                              quiet_saves, settles, commands, withdrawal)
+                              quiet_saves, settles, commands, withdrawal, never_worse, whole_grace,
+                              ends_alone, observe_is_inert)
 
 struct Violation {
     Property property{};
@@ -37,6 +38,9 @@ public:
         std::string node;
         Duration began{0};
         Duration kill_at{0};
+        Duration reserve{0};
+        bool copied_before = false;  ///< stock KubeVirt would not press the button either
+        bool hooked = false;
         bool open = true;  ///< the guest still runs in the pod
         bool hook_runs = false;
         bool judged = false;  ///< its shutdown
@@ -48,6 +52,9 @@ public:
         [[nodiscard]] Duration deadline() const;
     };
 
+    explicit Properties(Install install = Install::as_released) : install_(install) {}
+
+    void add_vm(const VmSpec& vm) { vms_[vm.name].grace = vm.grace; }
     void check(const Event& event);
     /// Ends a phase. `leftovers` names what should be gone by now.
     void check_settled(Duration now, const std::vector<std::string>& leftovers);
@@ -56,12 +63,10 @@ public:
     [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
     /// No guest is in a stopping pod, and no migration is unfinished.
     [[nodiscard]] bool is_idle() const;
-    [[nodiscard]] unsigned excused() const { return excused_; }
-    [[nodiscard]] const Outages& outages() const { return outages_; }
-    [[nodiscard]] const std::map<std::string, Stop>& stops() const { return stops_; }
-    [[nodiscard]] bool was_handed_off(const std::string& vm) const {
-        return vms_.at(vm).handed_off;
-    }
+    /// The guests that were killed outside post-copy, with the times.
+    [[nodiscard]] const std::map<std::string, Duration>& killed() const { return killed_; }
+    /// Checks a guest that was killed, although stock KubeVirt spares it.
+    void check_loss(const std::string& vm);
 
 private:
     struct Vm {
@@ -73,6 +78,9 @@ private:
         bool doomed = false;      ///< by its owner or by a crash
         bool shuts_down = false;
         bool must_survive = false;
+        bool copying = false;
+        bool got_whole_cap = false;  ///< less the hook's delay, under a cap below its grace period
+        Duration grace{0};
     };
 
     void check_holds();
@@ -80,18 +88,20 @@ private:
     void check_migration(const Event& event, Vm& vm);
     void check_stop(const Event& event, Stop& stop);
     void check_shutdown(const Event& event, Stop& stop);
+    [[nodiscard]] Property unless_alone(Property property) const;
     void check_lapse(const Stop& stop);
     void check_report(const Event& event, Stop& stop);
     void check_takeover(const Event& event);
     void note_arrival(const std::string& name, Vm& vm);
     void require(bool holds, Property property, const std::string& subject, const char* otherwise);
 
+    Install install_;
     Duration now_{0};
     Outages outages_;
     std::map<std::string, Vm> vms_;
     std::map<std::string, Stop> stops_;  ///< by pod UID
     std::optional<Violation> violation_;
-    unsigned excused_ = 0;
+    std::map<std::string, Duration> killed_;
 };
 
 }  // namespace scout::simulation

@@ -29,13 +29,18 @@ Event at(Duration time, Happened what, const std::string& detail = {}, Duration 
 }
 
 /// The stop begins at 0 s, so its deadline is at 50 s.
-std::optional<Property> violated(std::vector<Event> events) {
-    Properties properties;
+std::optional<Property> violated(std::vector<Event> events, Install install = Install::as_released,
+                                 std::chrono::seconds grace = 30s) {
+    Properties properties{install};
+    properties.add_vm({.name = "a", .grace = grace});
     properties.check(at(0s, stop_requested));
     properties.check(at(0s, stop_began, {}, 60s));
     std::ranges::stable_sort(events, {}, &Event::at);
     for (const auto& event : events) {
         properties.check(event);
+    }
+    for (const auto& [vm, time] : properties.killed()) {
+        properties.check_loss(vm);
     }
     const auto& violation = properties.violation();
     return violation ? std::optional{violation->property} : nothing;
@@ -75,22 +80,31 @@ TEST(PropertiesTest, AGuestIsAskedInTimeAndNotKilled) {
     EXPECT_EQ(violated({at(50s, power_button), at(51s, guest_killed)}), shutdown_in_time);
 }
 
-TEST(PropertiesTest, TheExcuseNeedsNoAgentAndNoLeaderAtOneMoment) {
-    const auto killed = [](const Event& agent, const std::string& other, Duration next_renewal) {
-        return violated({agent, at(30s, lease_renewed), at(31s, fault_began, other, 5s),
-                         at(next_renewal, lease_renewed), at(next_renewal + 2s, lease_renewed),
-                         at(60s, guest_killed)});
+TEST(PropertiesTest, AGuestGetsItsGracePeriodOrTheCap) {
+    const auto pressed = [](Duration time, std::chrono::seconds grace) {
+        return violated({at(0s, hook_started), at(time, hook_released), at(time, power_button)},
+                        Install::current, grace);
     };
-    auto dead = at(40s, fault_began, "kill_agent", 30s);
-    EXPECT_EQ(killed(dead, "kill_leader", 48s), nothing);
-    EXPECT_EQ(killed(dead, "kill_leader", 47s), shutdown_in_time);
-    EXPECT_EQ(killed(dead, "pause_virt_api", 55s), shutdown_in_time);
-    EXPECT_EQ(killed(at(40s, fault_began, "partition_agent", 30s), "kill_api", 55s),
-              shutdown_in_time);
-    EXPECT_EQ(killed(at(40s, fault_began, "kill_agent", 7s), "kill_api", 55s), shutdown_in_time);
-    EXPECT_EQ(killed(at(49s, fault_began, "pause_agent", 9s), "kill_api", 48s), shutdown_in_time);
-    dead.node = "n2";
-    EXPECT_EQ(killed(dead, "kill_leader", 55s), shutdown_in_time);
+    EXPECT_EQ(pressed(30s, 30s), nothing);
+    EXPECT_EQ(pressed(30'001ms, 30s), whole_grace);
+    EXPECT_EQ(pressed(3500ms, 3600s), nothing);
+    EXPECT_EQ(pressed(3501ms, 3600s), whole_grace);
+}
+
+TEST(PropertiesTest, NoOutageExcusesAKill) {
+    const auto killed = [](const std::string& fault, Install install) {
+        return violated({at(0s, lease_renewed), at(1s, fault_began, "kill_api", 99s),
+                         at(1s, fault_began, fault, 99s), at(60s, guest_killed)},
+                        install);
+    };
+    EXPECT_EQ(killed("kill_agent", Install::as_released), shutdown_in_time);
+    EXPECT_EQ(killed("kill_agent", Install::current), never_worse);
+    EXPECT_EQ(killed("kill_scout", Install::current), ends_alone);
+}
+
+TEST(PropertiesTest, OnlyModeActMayRefuseARequest) {
+    EXPECT_EQ(violated({at(1s, request_refused)}, Install::current), nothing);
+    EXPECT_EQ(violated({at(1s, request_refused)}, Install::observing), observe_is_inert);
 }
 
 TEST(PropertiesTest, NothingExcusesALongHoldOrALostGuest) {

@@ -15,6 +15,8 @@ using namespace std::chrono_literals;
 constexpr Duration first_stop = 5s;
 /// From a leader's last renewal until the standby leads.
 constexpr Duration takeover_time = 16s;
+/// Longer than any pod of the fault phase takes to stop.
+constexpr Duration for_good = 150s;
 
 class FaultPhase {
 public:
@@ -28,15 +30,26 @@ public:
             harmless_fault();
             return;
         }
-        const auto theme = dice_.one_of(
-            {&FaultPhase::mixed_faults, &FaultPhase::mixed_faults, &FaultPhase::mixed_faults,
-             &FaultPhase::late_takeover, &FaultPhase::late_takeover, &FaultPhase::unreported_start,
-             &FaultPhase::stale_caches, &FaultPhase::stall_at_deadline});
+        if (scenario_.install == Install::current && dice_.chance(0.03)) {
+            unprotected_migration();
+            return;
+        }
+        const auto theme = dice_.one_of({&FaultPhase::mixed_faults, &FaultPhase::mixed_faults,
+                                         &FaultPhase::mixed_faults, &FaultPhase::late_takeover,
+                                         &FaultPhase::late_takeover, &FaultPhase::unreported_start,
+                                         &FaultPhase::stale_caches, &FaultPhase::stall_at_deadline,
+                                         &FaultPhase::lasting_outage, &FaultPhase::lasting_outage});
         (this->*theme)();
         for (const auto* const name : {"b", "c", "d"}) {
             // After a wait for a slot, post-copy would outlast the grace period.
             if (!a().post_copy_after && dice_.chance(0.25)) {
                 add_bystander(name);
+            }
+        }
+        for (auto& vm : phase_.vms) {
+            if (dice_.chance(0.7)) {
+                const Duration grace = vm.grace;
+                vm.shutdown_time = dice_.between(dice_.one_of({0ms, grace * 2 / 3}), grace);
             }
         }
         // Otherwise every stop would meet the same moment of the agent's polls.
@@ -83,6 +96,32 @@ private:
         auto step = fault(dice_.one_of({Lane::agent, Lane::leader, Lane::api}));
         step.lasts = dice_.between(1s, 8s);
         add_at(step, first_stop + dice_.between(2s, 6s));
+    }
+
+    /// In mode observe, a pod is deleted during a user's migration.
+    void unprotected_migration() {
+        scenario_.install = Install::observing;
+        a().prestop = dice_.chance(0.3);
+        phase_.steps = {{.action = Action::migrate, .delay = first_stop},
+                        {.action = Action::delete_pod, .after = Happened::copy_started}};
+        if (dice_.chance(0.7)) {
+            add_at({.action = Action::kill_scout, .lasts = for_good}, 0ms);
+        }
+    }
+
+    /// All of virt-scout stops, often with the API server, until every stopped pod has ended.
+    void lasting_outage() {
+        a().grace = dice_.one_of({15s, 30s, 60s});
+        phase_.eviction_grace = dice_.one_of({40s, 75s, 600s, 600s});
+        vary(a());
+        const auto moment =
+            dice_.between(first_stop - 1s,
+                          dice_.one_of<Duration>({first_stop + 1s, first_stop + 10s, deadline()}));
+        add_at({.action = Action::kill_scout, .lasts = for_good}, moment);
+        if (dice_.chance(0.5)) {
+            add_at({.action = Action::kill_api, .lasts = for_good},
+                   moment + dice_.one_of({0ms, dice_.between(0s, 10s)}));
+        }
     }
 
     /// Each lane has its own rate. Its faults begin at, end at or span one moment.

@@ -32,21 +32,26 @@ Step Dice::stop(const std::string& vm, Duration delay) {
     return {.action = one_of({Action::evict, Action::delete_pod}), .vm = vm, .delay = delay};
 }
 
-Scenario random_scenario(std::uint64_t seed) {
+Scenario random_scenario(std::uint64_t seed, Install install) {
     Dice dice{~seed};
-    Scenario scenario{.seed = seed, .avoids_known_limits = true};
+    Scenario scenario{.seed = seed, .install = install};
     scenario.latency = dice.one_of({1ms, 5ms, 20ms});
     scenario.watch_lag = dice.one_of({2ms, 20ms, 200ms});
     scenario.cluster.slots_per_node = dice.one_of({1U, 2U, 2U});
     scenario.cluster.controller_lag = dice.one_of({5ms, 20ms, 200ms});
     scenario.cluster.folder_removal_time = dice.one_of({2s, 60s});
     scenario.cluster.fills_slots_at_once = dice.chance(0.5);
-    scenario.cluster.plugins = dice.plugins = dice.chance(0.6);
+    scenario.cluster.cache_lag = dice.one_of({0ms, 0ms, 100ms, 500ms});
+    scenario.cluster.plugins = dice.chance(0.6);
+    dice.plugins = scenario.cluster.plugins && install != Install::current;
+    if (!scenario.cluster.plugins && dice.chance(0.4)) {
+        scenario.cluster.version = "v1.6.0";
+    }
     if (dice.chance(0.15)) {
         scenario.escalation = dice.one_of({"auto-converge", "pause", "post-copy"});
     }
     add_fault_phase(dice, scenario);
-    if (dice.chance(0.35)) {
+    if (scenario.install != Install::observing && dice.chance(0.35)) {
         add_quiet_phase(dice, scenario);
     }
     return scenario;

@@ -7,6 +7,6 @@
 
 namespace scout::simulation {
 
-[[nodiscard]] Scenario random_scenario(std::uint64_t seed);
+[[nodiscard]] Scenario random_scenario(std::uint64_t seed, Install install = Install::current);
 
 }  // namespace scout::simulation

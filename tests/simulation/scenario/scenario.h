@@ -21,6 +21,8 @@ BOOST_DEFINE_FIXED_ENUM_CLASS(
     evict, delete_pod, migrate, delete_vmi, crash,
     // Faults of the agent on the VM's first node.
     kill_agent, pause_agent, partition_agent,
+    // All agents and replicas die.
+    kill_scout,
     // Faults of the replica that holds the Lease.
     kill_leader, pause_leader, partition_leader, cut_leader_from_api,
     // Faults of the API server or etcd. KubeVirt is outside the partition.
@@ -61,6 +63,14 @@ struct Phase {
     std::chrono::seconds eviction_grace{600};  ///< the kubelets' evictionMaxPodGracePeriod
 };
 
+BOOST_DEFINE_FIXED_ENUM_CLASS(Install, std::uint8_t,
+                              as_released,  // 0.9.0's behaviour: its hook, the Plugin if the gate
+                                            // is on, and a reserve of 10 s
+                              upgraded,     // the same with the default reserve
+                              current,      // the defaults of mode act
+                              observing,    // the defaults
+                              stock)        // without virt-scout
+
 /// Everything that decides a run.
 struct Scenario {
     std::uint64_t seed = 0;  ///< of latencies, UIDs and the programs' own random numbers
@@ -71,7 +81,7 @@ struct Scenario {
     Phase faults;
     Phase quiet;                            ///< begins when the programs have recovered
     std::vector<std::string> must_survive;  ///< the VMs whose migrations fit
-    bool avoids_known_limits = false;       ///< by skipping a fault, or ending it early
+    Install install = Install::as_released;
 };
 
 }  // namespace scout::simulation

@@ -24,12 +24,12 @@ BOOST_DESCRIBE_STRUCT(VmSpec, (),
                        failed_target_time, undefine_time, descending_pod_uids))
 BOOST_DESCRIBE_STRUCT(ClusterSpec, (),
                       (slots_per_node, plugins, controller_lag, folder_removal_time,
-                       fills_slots_at_once))
+                       fills_slots_at_once, cache_lag, version))
 BOOST_DESCRIBE_STRUCT(Step, (), (action, vm, after, of, occurrence, delay, lasts, reset))
 BOOST_DESCRIBE_STRUCT(Phase, (), (vms, steps, eviction_grace))
 BOOST_DESCRIBE_STRUCT(Scenario, (),
                       (seed, cluster, escalation, latency, watch_lag, faults, quiet, must_survive,
-                       avoids_known_limits))
+                       setup))
 
 namespace {
 
@@ -114,7 +114,7 @@ struct Shrinker {
 Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails) {
     Shrinker shrinker{.scenario = std::move(scenario), .fails = fails};
     auto& small = shrinker.scenario;
-    shrinker.simplify_members(small, {.avoids_known_limits = small.avoids_known_limits});
+    shrinker.simplify_members(small, {.setup = small.setup});
     shrinker.remove_parts(small.faults);
     shrinker.remove_parts(small.quiet);
     shrinker.simplify_members(small.cluster, {});

@@ -16,19 +16,18 @@ using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 using enum Action;
 using enum Happened;
+using enum Install;
 
-/// No property is violated, no excuse is needed, and every step has happened.
+/// No property is violated, and every step has happened.
 inline testing::AssertionResult passes(const Scenario& scenario) {
     auto outcome = play(scenario);
     const auto steps = scenario.faults.steps.size() + scenario.quiet.steps.size();
-    if (!outcome.violation && outcome.coverage["excused"] == 0 &&
-        outcome.coverage["steps"] == steps) {
+    if (!outcome.violation && outcome.coverage["steps"] == steps) {
         return testing::AssertionSuccess();
     }
     return testing::AssertionFailure()
            << play(scenario, true).trace
-           << (outcome.violation ? to_string(*outcome.violation)
-                                 : "a step did not happen, or a shutdown was excused");
+           << (outcome.violation ? to_string(*outcome.violation) : "a step did not happen");
 }
 
 }  // namespace scout::simulation::scripted
