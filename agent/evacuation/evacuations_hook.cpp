@@ -171,20 +171,21 @@ StopHookReply Evacuations::stop_hook_reply(const std::string& pod_uid,
     const auto lease_ends = now + stop_hook_lease(pod_uid);
     const auto found = followed_.find(pod_uid);
     const auto* const domain = domain_of(launchers, pod_uid);
-    const bool awaits_guest =
-        found == followed_.end() && domain != nullptr && launcher::is_not_yet_here(*domain);
-    if (!stop_hooks_.at(pod_uid).ends_alone || awaits_guest ||
-        (rules_ && !is_mode(EvacuationMode::act))) {
+    if (!stop_hooks_.at(pod_uid).ends_alone || (rules_ && !is_mode(EvacuationMode::act))) {
         return holds ? until(Word::hold, lease_ends) : StopHookReply{};
     }
-    // Until its deadline is known, a guest loses no more time than it would without an agent.
-    const auto unanswered = stop_hooks_.at(pod_uid).started + cluster::unanswered_hook_time;
+    const bool needs_button =
+        domain != nullptr && launcher::is_alive(*domain) && !domain->first_shutdown_request;
+    const StopHookReply end{needs_button ? Word::shut_down : Word::release};
     if (found == followed_.end()) {
-        return holds || !rules_ ? until(Word::hold, unanswered) : StopHookReply{};
+        // Until its deadline is known, a guest loses no more time than it would without an agent.
+        const auto unanswered = stop_hooks_.at(pod_uid).started + cluster::unanswered_hook_time;
+        const bool awaits_guest = domain != nullptr && launcher::is_not_yet_here(*domain);
+        return holds || !rules_ ? until(Word::hold, awaits_guest ? lease_ends : unanswered) : end;
     }
     const auto& each = found->second;
     if (!holds || each.state() == migration::EvacuationState::given_up) {
-        return {each.why() == migration::EvacuationWhy::deleted ? Word::release : Word::shut_down};
+        return end;
     }
     // An armed hook accepts no later deadline, so this one must be certain.
     const auto deadline = each.earliest_cancel_at(now);

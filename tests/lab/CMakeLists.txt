@@ -17,3 +17,7 @@ scout_lab_test(lab_forecast full forecast_test.py "$<TARGET_FILE:lab_forecast>")
 scout_lab_test(lab_agents full agents_test.py "${programs}" "${launchers}")
 scout_lab_test(lab_evacuation full real_evacuation_test.py ${cluster})
 scout_lab_test(lab_convergence full convergence_test.py ${cluster})
+
+scout_program(print_stop_hook SOURCES print_stop_hook.cpp LINK scout::cluster)
+add_dependencies(ci_tests print_stop_hook)
+scout_entry(lab_stop_hook ci lab SKIP "no lab: " PYTHON stop_hook_test.py "$<TARGET_FILE:print_stop_hook>")

@@ -18,10 +18,8 @@ constexpr std::string_view share_fifo_prefix =
 /// Aborts the migration, and presses the power button. Neither needs virt-handler or the API
 /// server.
 /// - libvirt delays the button until a migration has ended, and refuses it if the guest has left.
-/// - An armed hook waits for the end of post-copy, because SIGTERM starts the launcher's timer.
-/// - An unarmed hook leaves an incoming guest alone, which is paused or in post-copy. It also
-/// leaves
-///   a migration from before the stop, as stock KubeVirt does.
+/// - The hook waits for the end of post-copy, and for an incoming guest, which is paused.
+/// - An unarmed hook leaves a migration from before the stop alone, as stock KubeVirt does.
 constexpr std::string_view shut_down_function = R"sh(socket=/var/run/libvirt/virtqemud-sock
 ((EUID)) && driver=session || driver=system
 v() { timeout -s KILL 5 virsh -q -c "qemu+unix:///$driver?socket=$socket" "$@"; }
@@ -33,7 +31,7 @@ shut_down() {
     [ "$domain" ] || return
     state=$(v domstate --reason $domain) || continue
     case $armed:$state in
-      "1:paused (post-copy)"*) sleep 1; tries=0; continue ;;
+      *"(post-copy)"* | "0:paused (migrating)"*) sleep 0.3; tries=0; continue ;;
       *post-copy* | 0:paused*) return ;;
     esac
     if ((!armed)); then

@@ -65,6 +65,7 @@ public:
     [[nodiscard]] SteadyTime cancel_at() const { return in_.cancel_at(); }
     /// A guest that has not migrated must begin its shutdown by then.
     [[nodiscard]] SteadyTime stop_by() const { return in_.stop_by(); }
+    [[nodiscard]] SteadyTime killed_at() const { return in_.killed_at(); }
     /// stop_by(), or the end of the grace period in post-copy.
     [[nodiscard]] SteadyTime holds_until() const;
     /// When the leader should abort the migration if the agent falls silent.
