@@ -43,8 +43,13 @@ migration::ProtectionAnswer protection_in_mode_act(const ClusterObjects& objects
     const cluster::Forecasts forecasts(own);
     const cluster::ProtectionRules rules(kubevirt, &config, nullptr,
                                          lasting_policies_of(objects.policies), true, &forecasts);
-    return rules.judge(vmi, {.launcher = &launcher, .space = space ? &space->labels : nullptr})
-        .answer;
+    const cluster::VmSurroundings around{.launcher = &launcher,
+                                         .space = space ? &space->labels : nullptr};
+    if (const auto reserve = rules.judge(vmi, around).reserve;
+        reserve && launcher.grace && !launcher.hook_ends_alone) {
+        *launcher.grace += migration::added_grace(*reserve);
+    }
+    return rules.judge(vmi, around).answer;
 }
 
 }  // namespace

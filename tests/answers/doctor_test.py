@@ -36,7 +36,6 @@ DEFAULT_KUBELET = {"hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": MEMOR
 TUNED_KUBELET = {"evictionMaxPodGraceSeconds": 300, "softThresholds": MEMORY + DISKS, "shutdownGraceSeconds": 300,
                  "hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": ["nodefs.inodesFree"]}
 LISTENING = {"state": "listening", "launchers": [{"state": "connected", "count": 100}]}
-HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 
 
 def pem(body):
@@ -70,7 +69,7 @@ class Installed(Cluster):
             handler["containers"][0]["resources"] = {"requests": {"memory": "325Mi", "ephemeral-storage": "200Mi"}}
             handler["tolerations"] = [{"operator": "Exists", "effect": "NoExecute"}]
         self.vmi = self.vm("web", "n1")
-        self.launcher(self.vmi)["spec"]["containers"][0]["lifecycle"] = HOOK
+        self.add_hook(self.vmi)
         self.objects += copy.deepcopy(rendered(folder) + rendered(query_api))
         self.deployment, self.agents = self.get("Deployment", AGGREGATOR), self.get("DaemonSet", AGENT)
         self.deployment["status"], self.agents["status"] = {"readyReplicas": 2}, {"currentNumberScheduled": 3}
