@@ -15,6 +15,7 @@ import ssl
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import ClassVar
 from unittest import mock
 
 import releases
@@ -61,6 +62,7 @@ class ReleasedHookTest(StoryTest):
 
     nodes = ("n1", "n2")
     gates = ()  # the Plugin would hold a stop whose hook has lapsed
+    config: ClassVar[dict] = {"evacuation": {"mode": "act"}}
 
     @classmethod
     def play_kubevirt(cls):

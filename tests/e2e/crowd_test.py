@@ -14,7 +14,7 @@ from collections import Counter
 from cluster import moves
 from stories import TAKES, WITH_PLUGIN, StoryTest, run_stories, seconds_between
 
-MOST_CALLS_EACH = 8 + 1  # one read of the pod's Events rules out a failed liveness probe
+MOST_CALLS_EACH = 9 + 1  # one read of the pod's Events rules out a failed liveness probe
 
 
 class CrowdStories(StoryTest):

@@ -15,7 +15,7 @@ import cluster
 from cluster import moves, vmis
 from stories import FAILS, LONGER_THAN_ANY, RESERVE, TAKES, StoryTest, TwoReplicasTest, run_stories, seconds_between
 
-MOST_CALLS, MOST_CALLS_IN_VAIN = 8, 12
+MOST_CALLS, MOST_CALLS_IN_VAIN = 9, 13
 
 
 class EvacuationTest(StoryTest):
@@ -57,8 +57,10 @@ class EvacuationTest(StoryTest):
         # One read of the pod's Events rules out a failed liveness probe.
         self.assertEqual(self.our_calls().count("list events"), 1)
         self.assertLessEqual(len(self.our_calls()) - 1, MOST_CALLS)
-        # The one patch is the stamp, tried once in a leader's life and undone here; a touch would lengthen the back-off.
-        self.assertLessEqual(self.our_calls().count("patch virtualmachineinstances"), 1)
+        # One patch sets evacuating-until. The other is the stamp, tried once in a leader's life and undone here.
+        # A touch would lengthen the back-off.
+        self.assertLessEqual(self.our_calls().count("patch virtualmachineinstances"), 2)
+        self.assertIn("virt-scout.io/evacuating-until", self.read()["metadata"]["annotations"])
         self.assertNotIn("virt-scout.io/released", self.read()["metadata"].get("annotations", {}))
 
     def test_02_a_vm_that_cannot_be_moved_in_time_gets_all_of_it(self):
@@ -305,7 +307,7 @@ class ForkTest(StoryTest):
         self.assertEqual(self.end_of()["event"], "moved")
         calls = self.our_calls()
         self.assertNotIn("create pods/eviction", calls)
-        self.assertIn("patch virtualmachineinstances", calls)
+        self.assertEqual(calls.count("patch virtualmachineinstances"), 2, "evacuating-until and the mark")
         self.assertLessEqual(len(calls), MOST_CALLS)
         self.assertEqual(len(self.told("vm", "evacuation-created")), 1)
 

@@ -244,6 +244,8 @@ class RollingTest(MixedTest):
 
     def roll(self, old):
         self.kubectl("apply", "-k", (OLD if old else ROOT) / "daemonset/base")
+        if not old:  # the CRD of 0.9.0 has dropped evacuation.plugin
+            self.until(lambda: "plugin" in self.api.merge(CONFIG, {"spec": self.config})["spec"]["evacuation"])
         self.evacuate("after-manifests")
         # The follower goes first, so that both versions compete for the lease.
         for replica in sorted(self.replicas, key=lambda name: name == self.leader()):
