@@ -171,7 +171,10 @@ StopHookReply Evacuations::stop_hook_reply(const std::string& pod_uid,
     const auto lease_ends = now + stop_hook_lease(pod_uid);
     const auto found = followed_.find(pod_uid);
     const auto* const domain = domain_of(launchers, pod_uid);
-    if (!stop_hooks_.at(pod_uid).ends_alone || (rules_ && !is_mode(EvacuationMode::act))) {
+    // A release would abort a running migration, so a change of the mode leaves that to finish.
+    const bool is_held = found != followed_.end() && !found->second.is_observed();
+    const bool acts = is_held || !rules_ || is_mode(EvacuationMode::act);
+    if (!stop_hooks_.at(pod_uid).ends_alone || !acts) {
         return holds ? until(Word::hold, lease_ends) : StopHookReply{};
     }
     const bool needs_button =
@@ -179,12 +182,13 @@ StopHookReply Evacuations::stop_hook_reply(const std::string& pod_uid,
     const StopHookReply end{needs_button ? Word::shut_down : Word::release};
     if (found == followed_.end()) {
         // Until its deadline is known, a guest loses no more time than it would without an agent.
-        const auto unanswered = stop_hooks_.at(pod_uid).started + cluster::unanswered_hook_time;
         const bool awaits_guest = domain != nullptr && launcher::is_not_yet_here(*domain);
-        return holds || !rules_ ? until(Word::hold, awaits_guest ? lease_ends : unanswered) : end;
+        const auto wait = until(awaits_guest ? Word::hold : Word::none, lease_ends);
+        return holds || (!rules_ && needs_button) ? wait : end;
     }
     const auto& each = found->second;
-    if (!holds || each.state() == migration::EvacuationState::given_up) {
+    if (!each.machine().holds_sigterm(now) ||
+        each.state() == migration::EvacuationState::given_up) {
         return end;
     }
     // An armed hook accepts no later deadline, so this one must be certain.

@@ -25,8 +25,6 @@ constexpr std::chrono::seconds dirty_rate_timeout{7};
 constexpr std::chrono::seconds cancel_interval{3};
 /// The leader's cancellation comes first, because it also clears the evacuation mark.
 constexpr std::chrono::seconds own_abort_delay{1};
-/// For the runtime's start of the hook, and for the hook's calls to libvirt.
-constexpr std::chrono::seconds hook_overhead{1};
 
 migration::EvacuationSettings settings_for(const FollowedLauncher::Options& options,
                                            const std::string& vmi_uid, bool in_hook) {
@@ -241,7 +239,8 @@ std::chrono::seconds FollowedLauncher::reserve() const {
 }
 
 SteadyTime FollowedLauncher::earliest_cancel_at(SteadyTime now) const {
-    return stop_.began() + stop_.shortest_grace(now) - reserve() - forecast_.abort_time;
+    return stop_.began() + stop_.shortest_grace(now) - forecast_.reserve.value_or(reserve()) -
+           forecast_.abort_time;
 }
 
 void FollowedLauncher::plan_shutdown(SteadyTime now) {
@@ -249,16 +248,19 @@ void FollowedLauncher::plan_shutdown(SteadyTime now) {
     const auto usual = stop_.default_pod_grace() + migration::added_grace(reserve());
     forecast_.extra_grace = std::max(ends, usual) - usual;
     if (start_.hook_ends_alone) {
-        forecast_.abort_time += hook_overhead;
+        forecast_.abort_time += migration::hook_overhead;
     }
     forecast_.unheld = stop_.is_signalled() && (options_.no_plugin || start_.hook_ends_alone);
     forecast_.out_of_memory = stop_.starves_node();
     // A release is final, and the leader may yet report a longer period or a shorter reserve.
     if (is_confirmed() || now >= stop_.noticed() + cluster::unanswered_hook_time) {
         forecast_.reserve = reserve();
-        forecast_.left_to_kubevirt =
-            has_older_copy_ && keeps_whole_grace() &&
-            ends - reserve() - forecast_.abort_time < std::min(ends, stop_.launcher_grace());
+    }
+    // Stock KubeVirt lets an earlier copy run until it kills the guest, so only the rest is free.
+    if (forecast_.reserve && has_older_copy_ && keeps_whole_grace()) {
+        const auto rest = ends - stop_.launcher_grace() - forecast_.abort_time;
+        forecast_.left_to_kubevirt = rest <= milliseconds{0};
+        forecast_.reserve = std::clamp(rest, milliseconds{0}, *forecast_.reserve);
     }
 }
 

@@ -21,9 +21,10 @@ struct RunningStopHook {
     bool ends_alone = false;  ///< it shuts the guest down by itself
 };
 
-/// A line for a hook. Only a hook that ends alone knows `shut_down` and `arm`.
+/// A line for a hook. Only a hook that ends alone knows `shut_down` and `arm`. With `none`,
+/// nothing is written, and the hook keeps its lease.
 struct StopHookReply {
-    enum class Word : std::uint8_t { release, shut_down, hold, arm };
+    enum class Word : std::uint8_t { release, shut_down, hold, arm, none };
     Word word = Word::release;
     std::chrono::milliseconds lease{0};
 

@@ -124,7 +124,8 @@ void StopHooks::answer(const std::function<StopHookReply(const std::string&)>& r
         const bool is_urgent = !reply.holds() || reply.word != pipe.written.word ||
                                now + reply.lease + min_hold_interval < pipe.times.lease_ends;
         const bool due = is_urgent || now - pipe.written_at >= min_hold_interval;
-        const bool runs = !due || write_line(pod, pipe, reply, now);
+        const bool runs =
+            !due || reply.word == StopHookReply::Word::none || write_line(pod, pipe, reply, now);
         entry = runs ? std::next(entry) : pipes_.erase(entry);
     }
 }

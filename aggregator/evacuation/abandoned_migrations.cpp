@@ -134,6 +134,12 @@ Task<bool> AbandonedMigrations::cancel(cluster::EvacuationSubject subject) {
     }
     const bool marked = vmi.facts->marked_node == subject.node &&
                         vmi.facts->strategy != migration::EvictionStrategy::external;
+    // The preStop hook may have aborted the migration already.
+    if (const auto entry = entries_.find(subject.vmi_uid);
+        entry != entries_.end() &&
+        entry->second.named.state == migration::EvacuationState::moving) {
+        report(subject);
+    }
     bool mark_stays = false;
     if (marked) {
         migration::EvacuationOrder order{.step = migration::EvacuationStep::cancel_mark,

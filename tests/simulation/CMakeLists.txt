@@ -11,7 +11,7 @@ if(NOT BUILD_TESTING)
     return()
 endif()
 
-scout_test(simulation GRPC SOURCES ${tests} LINK scout::simulation PLAIN_HEAP CI InterferenceTest)
+scout_test(simulation GRPC SOURCES ${tests} LINK scout::simulation PLAIN_HEAP CI Baseline InterferenceTest FULL LongBaseline)
 add_dependencies(unit_tests_simulation evacuation_simulation)
 
 function(simulation_seeds name tier)

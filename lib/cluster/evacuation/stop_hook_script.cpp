@@ -20,22 +20,23 @@ constexpr std::string_view share_fifo_prefix =
 /// - libvirt delays the button until a migration has ended, and refuses it if the guest has left.
 /// - The hook waits for the end of post-copy, and for an incoming guest, which is paused.
 /// - An unarmed hook leaves a migration from before the stop alone, as stock KubeVirt does.
+///   If virsh is slow, it leaves the button to virt-handler.
 constexpr std::string_view shut_down_function = R"sh(socket=/var/run/libvirt/virtqemud-sock
 ((EUID)) && driver=session || driver=system
-v() { timeout -s KILL 5 virsh -q -c "qemu+unix:///$driver?socket=$socket" "$@"; }
+v() { timeout -s KILL $((armed ? 5 : 2)) virsh -q -c "qemu+unix:///$driver?socket=$socket" "$@"; }
 shut_down() {
   for ((tries = 0; tries < 6; tries++)); do
     [ -S "$socket" ] || return
     ((tries)) && sleep 0.2
-    domain=$(v list --uuid) || continue
+    domain=$(v list --uuid) || { ((armed)) && continue; }
     [ "$domain" ] || return
-    state=$(v domstate --reason $domain) || continue
+    state=$(v domstate --reason $domain) || { ((armed)) && continue; return; }
     case $armed:$state in
       *"(post-copy)"* | "0:paused (migrating)"*) sleep 0.3; tries=0; continue ;;
       *post-copy* | 0:paused*) return ;;
     esac
     if ((!armed)); then
-      job=$(v domjobinfo $domain) || continue
+      job=$(v domjobinfo $domain) || return
       clock
       [[ $job =~ elapsed:\ *([0-9]+) ]] && ((BASH_REMATCH[1] / 10 > now - began)) && return
     fi

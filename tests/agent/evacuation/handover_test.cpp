@@ -79,6 +79,16 @@ TEST_F(HandoverTest, TheNextAgentHoldsStopsBeforeItReachesALeader) {
     EXPECT_TRUE(holds_new_stop());
 }
 
+TEST_F(HandoverTest, TheNextAgentKeepsTheWholeGracePeriod) {
+    hear_rules();
+    evacuations->take(
+        EvacuationRules{.mode = EvacuationMode::act, .whole_grace = true, .no_plugin = true});
+    save();
+    const auto rules = take_handover(file, clock.steady()).value().rules;
+    EXPECT_TRUE(rules.whole_grace);
+    EXPECT_TRUE(rules.no_plugin);
+}
+
 TEST_F(HandoverTest, TheNextAgentKeepsAnExtendedGracePeriod) {
     inherit_old_stop();
     pass(20s);

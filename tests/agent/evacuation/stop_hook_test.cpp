@@ -34,7 +34,8 @@ protected:
         evacuations = std::make_unique<Evacuations>(
             Evacuations::Options{.node = "n1",
                                  .kubelet_grace = [this](auto) { return passed; },
-                                 .soft_grace = [this](auto) { return soft; }},
+                                 .soft_grace = [this](auto) { return soft; },
+                                 .is_out_of_memory = [this] { return out_of_memory; }},
             clock, *metrics, [] {});
         hear_rules();
         vm("a");
@@ -60,7 +61,101 @@ protected:
 
     std::optional<seconds> passed;  ///< the grace by the thresholds that are passed now
     std::optional<seconds> soft;
+    bool out_of_memory = false;
 };
+
+/// The default settings, and a hook that ends alone. The webhook has extended the pod's 60 s to 80
+/// s.
+class WholeGraceTest : public StopHookTest {
+protected:
+    using Word = StopHookReply::Word;
+
+    WholeGraceTest() { use_mode(EvacuationMode::act); }
+    void use_mode(EvacuationMode mode) {
+        evacuations->take(EvacuationRules{.mode = mode, .whole_grace = true, .no_plugin = true});
+    }
+    void begin_stop() {
+        evacuations->saw_stop_hooks(
+            {{"p1", {.started = clock.steady(), .found = clock.steady(), .ends_alone = true}}});
+        turn();
+    }
+    void report_pod() {
+        evacuations->take(EvacuationFacts{
+            .vmi_uid = "uid-a", .vmi = a().vmi, .pod = ToldPod{.grace = 80s}, .slots = 2});
+        settle();
+        tell("a");
+    }
+    void evict_with_cap(seconds cap) {
+        passed = cap;
+        a().kubelet_stop = KubeletStop::evicted;
+        begin_stop();
+        report_pod();
+    }
+    [[nodiscard]] StopHookReply reply() {
+        turn();
+        return evacuations->stop_hook_reply("p1", table());
+    }
+};
+
+TEST_F(WholeGraceTest, TheHookIsArmedUntilTheAbortIsDue) {
+    begin_stop();
+    EXPECT_EQ(reply(), (StopHookReply{Word::hold, 4s}));
+    report_pod();
+    EXPECT_EQ(reply(), (StopHookReply{Word::arm, 46s}));
+    live(46s);
+    EXPECT_EQ(reply().word, Word::shut_down);
+}
+
+TEST_F(WholeGraceTest, APossibleCapLimitsTheLeaseUntilTheCauseIsKnown) {
+    passed = 40s;
+    begin_stop();
+    report_pod();
+    EXPECT_EQ(reply(), (StopHookReply{Word::hold, 6s}));
+}
+
+TEST_F(WholeGraceTest, ACapWithoutRoomEndsTheHoldAtOnce) {
+    evict_with_cap(30s);
+    EXPECT_EQ(reply().word, Word::shut_down);
+    EXPECT_THAT(a().moves, IsEmpty());
+}
+
+TEST_F(WholeGraceTest, AVmsOwnReserveMakesRoom) {
+    a().vmi.facts.reserve = 5s;
+    evict_with_cap(30s);
+    EXPECT_EQ(reply(), (StopHookReply{Word::arm, 21s}));
+}
+
+TEST_F(WholeGraceTest, AnExplicitReserveWins) {
+    hear_rules();
+    evict_with_cap(30s);
+    EXPECT_EQ(reply(), (StopHookReply{Word::arm, 16s}));
+}
+
+TEST_F(WholeGraceTest, AHardMemoryThresholdEndsAHeldEviction) {
+    evict_with_cap(300s);
+    EXPECT_EQ(reply().word, Word::arm);
+    out_of_memory = true;
+    EXPECT_EQ(reply().word, Word::shut_down);
+}
+
+TEST_F(WholeGraceTest, AChangeOfTheModeAbortsNoMigration) {
+    evict_with_cap(300s);
+    use_mode(EvacuationMode::observe);
+    EXPECT_EQ(reply(), (StopHookReply{Word::arm, 46s}));
+}
+
+TEST_F(WholeGraceTest, ModeObserveLeavesTheGuestToKubeVirt) {
+    use_mode(EvacuationMode::observe);
+    begin_stop();
+    EXPECT_EQ(reply().word, Word::release);
+}
+
+TEST_F(WholeGraceTest, AStopThatNothingHoldsStartsNoMigration) {
+    say("p1", marked("a"));
+    settle();
+    EXPECT_EQ(state_of("p1"), "released");
+    EXPECT_THAT(a().moves, IsEmpty());
+}
 
 TEST_F(StopHookTest, HoldsPastTheLaunchersOwnLimitAndKeepsTheReserve) {
     begin_migration();

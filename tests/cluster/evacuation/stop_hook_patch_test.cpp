@@ -27,9 +27,11 @@ json::value launcher(const std::string& containers) {
                        containers + "}}");
 }
 
-StopHookPatch hooks_for(const json::value& pod) {
+StopHookPatch hooks_for(const json::value& pod, const EvacuationRules& rules = {},
+                        const kube::Vmi* vmi = nullptr) {
     auto text = json::serialize(pod);
-    return add_stop_hooks(kube::decode_new_pod(kube::PaddedText::of(text)).value());
+    const auto decoded = kube::decode_new_pod(kube::PaddedText::of(text)).value();
+    return add_stop_hooks(decoded, reserve_of(decoded, rules, vmi));
 }
 
 json::array command_of(const json::value& pod, int container) {
@@ -51,6 +53,33 @@ TEST(StopHookPatchTest, ComputeAndVirtiofsContainersGetTheHookOnce) {
     EXPECT_THAT(command_of(after, 2).at(2).as_string().c_str(),
                 HasSubstr("f=/var/run/kubevirt/virtiofs-containers/virt-scout-stop-2\n"));
     EXPECT_THAT(hooks_for(after).patch, IsEmpty());
+}
+
+TEST(StopHookPatchTest, ThePodGetsTheReserveOnceAndOnTopOfItsTime) {
+    auto pod = launcher(R"([{"name":"compute"}])");
+    const auto extended = [&pod](int grace, const EvacuationRules& rules = {},
+                                 const kube::Vmi* vmi = nullptr) {
+        pod.at("spec").as_object()["terminationGracePeriodSeconds"] = grace;
+        const auto after = test::patched(pod, hooks_for(pod, rules, vmi).patch);
+        EXPECT_THAT(hooks_for(after, rules, vmi).patch, IsEmpty());
+        return after.at_pointer("/spec/terminationGracePeriodSeconds").as_int64();
+    };
+    EXPECT_EQ(extended(30), 30);
+    EXPECT_EQ(extended(60), 80);
+    EXPECT_EQ(extended(3630), 7220);
+    EXPECT_EQ(extended(60, {.whole_grace = false}), 60);
+
+    kube::Vmi vmi;
+    vmi.grace = std::chrono::seconds{30};
+    EXPECT_EQ(extended(315, {}, &vmi), 335) << "after launcher-grace-seconds";
+
+    auto& reserve =
+        pod.at("metadata").as_object()["annotations"].emplace_object()[kube::reserve_key];
+    reserve = "180";
+    EXPECT_EQ(extended(3630), 3800);
+    reserve = "3m";
+    EXPECT_EQ(extended(60), 80);
+    EXPECT_THAT(hooks_for(pod).warnings, SizeIs(1));
 }
 
 TEST(StopHookPatchTest, AnExistingCommandIsPassedOnAsArguments) {

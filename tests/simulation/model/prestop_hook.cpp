@@ -13,7 +13,8 @@ namespace {
 constexpr Duration first_line_timeout{3'000};
 constexpr double plain_hold_seconds = 4;
 constexpr Duration virsh_time{100};
-constexpr Duration virsh_timeout{5'000};
+constexpr Duration virsh_timeout{2'000};
+constexpr Duration armed_virsh_timeout{5'000};
 constexpr unsigned max_shutdown_tries = 6;
 
 }  // namespace
@@ -82,7 +83,9 @@ void PreStopHook::shut_down() {
         return;
     }
     launcher_.abort_copy("hook");
-    then(virsh_time, [this] { press_button(scheduler_.now() + virsh_timeout); });
+    then(virsh_time, [this] {
+        press_button(scheduler_.now() + (armed_ ? armed_virsh_timeout : virsh_timeout));
+    });
 }
 
 /// virsh waits while a migration runs. That can be one which started after the abort.

@@ -29,7 +29,7 @@ BOOST_DESCRIBE_STRUCT(Step, (), (action, vm, after, of, occurrence, delay, lasts
 BOOST_DESCRIBE_STRUCT(Phase, (), (vms, steps, eviction_grace))
 BOOST_DESCRIBE_STRUCT(Scenario, (),
                       (seed, cluster, escalation, latency, watch_lag, faults, quiet, must_survive,
-                       setup))
+                       install))
 
 namespace {
 
@@ -114,7 +114,7 @@ struct Shrinker {
 Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails) {
     Shrinker shrinker{.scenario = std::move(scenario), .fails = fails};
     auto& small = shrinker.scenario;
-    shrinker.simplify_members(small, {.setup = small.setup});
+    shrinker.simplify_members(small, {.install = small.install});
     shrinker.remove_parts(small.faults);
     shrinker.remove_parts(small.quiet);
     shrinker.simplify_members(small.cluster, {});

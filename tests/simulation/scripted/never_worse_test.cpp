@@ -25,7 +25,7 @@ void expect_cured(const VmSpec& vm, std::vector<Step> faults, std::chrono::secon
     faults.push_back({.action = evict, .delay = 5s});
     Scenario scenario{.faults = {.vms = {vm}, .steps = std::move(faults), .eviction_grace = cap}};
     EXPECT_EQ(play(scenario).coverage["worse_than_stock"], 1U);
-    scenario.setup = current;
+    scenario.install = current;
     EXPECT_TRUE(passes(scenario));
     EXPECT_EQ(play(scenario).coverage["guest_shut_down"], 1U);
 }
@@ -82,7 +82,7 @@ TEST(NeverWorse, AMigrationFromBeforeTheStopKeepsItsTime) {
                                              {.action = evict, .after = copy_started, .delay = 2s}},
                                    .eviction_grace = 70s},
                         .must_survive = {"a"},
-                        .setup = current}));
+                        .install = current}));
 }
 
 TEST(NeverWorse, AMigrationOutlivesAllOfVirtScout) {
@@ -93,7 +93,7 @@ TEST(NeverWorse, AMigrationOutlivesAllOfVirtScout) {
                            .steps = {{.action = delete_pod},
                                      {.action = kill_scout, .after = handed_off, .lasts = 150s}}},
                 .must_survive = {"a"},
-                .setup = current}));
+                .install = current}));
 }
 
 }  // namespace
