@@ -64,7 +64,10 @@ protected:
                 made.answer_users(pool);
             });
         serve_api();
-        ASSERT_TRUE(run_until([this] { return side->facts().leads && side->facts().synced; }));
+        // A pod that has ended before the first list gets no Event, so wait for all kinds.
+        ASSERT_TRUE(run_until([this] {
+            return side->facts().leads && side->facts().synced && side->facts().trouble.empty();
+        }));
     }
     void TearDown() override {
         if (side) {
