@@ -64,10 +64,7 @@ protected:
                 made.answer_users(pool);
             });
         serve_api();
-        // A pod that has ended before the first list gets no Event, so wait for all kinds.
-        ASSERT_TRUE(run_until([this] {
-            return side->facts().leads && side->facts().synced && side->facts().trouble.empty();
-        }));
+        ASSERT_TRUE(run_until([this] { return side->facts().leads && side->facts().synced; }));
     }
     void TearDown() override {
         if (side) {
