@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/evacuation/hook_plugin.h"
+#include "kube/kubevirt/scout_config.h"
 
 namespace scout::simulation {
 namespace {
