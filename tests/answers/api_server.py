@@ -17,6 +17,11 @@ EVENT_FIELDS = {
     "firstTimestamp": "deprecatedFirstTimestamp",
     "lastTimestamp": "deprecatedLastTimestamp",
 }
+# A real server names the kind of an empty list too, and `doctor` relies on that.
+EMPTY_LISTS = {
+    "migrationpolicies": {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicyList"},
+    "virtualmachineinstancemigrations": {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigrationList"},
+}
 
 
 def plural(kind):
@@ -81,7 +86,7 @@ class Handler(BaseHTTPRequestHandler):
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
             answer |= {"apiVersion": stored[0]["apiVersion"], "kind": f"{stored[0]['kind']}List"} if stored else {}
-            self.respond(200, answer)
+            self.respond(200, EMPTY_LISTS.get(resource, {}) | answer)
 
     def do_POST(self):
         item = json.loads(self.rfile.read(int(self.headers["Content-Length"])))

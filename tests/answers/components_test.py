@@ -477,6 +477,8 @@ class RealClusterTest(AnswerTest):
                     for vm in self.answer("protection", "-A", "--from", path)["vms"]:
                         # These kubelets have no soft threshold for allocatable memory, and delay no shutdown.
                         of_kubelet = ["memory", "shutdown"] if vm["kubeletChecked"] else []
+                        if of_kubelet and (name, vm["vmi"]) == ("migration-timeout", "shop/big"):
+                            of_kubelet.insert(0, "disk")  # Its reserve takes all of the kubelet's 120 s.
                         self.assertEqual(vm["notAgainst"], (on_n2 if vm["node"] == "n2" else stock) + of_kubelet, vm)
                         if name == "idle":
                             self.assertEqual(vm["kubeletChecked"], ".collect." in path.name)

@@ -58,8 +58,8 @@ class ReserveTest(DoctorCase):
         check = self.answer("check", "--from", self.write())["findings"]
         (unprotected,) = [each for each in check if each["code"] == "vm-unprotected"]
         for text in (vm["advice"], finding["fix"]["text"], unprotected["fix"], self.text()):
-            self.assertEqual(advised(RESERVE, text), 258)
-        annotate(vmi, RESERVE, 258)
+            self.assertEqual(advised(RESERVE, text), 259)
+        annotate(vmi, RESERVE, 259)
         self.vm("protected", notAgainst=[])
         self.cluster.add_hook(vmi)
         self.vm("protected", notAgainst=[])
@@ -67,14 +67,14 @@ class ReserveTest(DoctorCase):
 
     def test_a_windows_vm_gets_time_from_the_advised_kubelet_periods(self):
         self.start(3600)
-        self.assertIn(" 3622 ", self.vm("too-big", neededSeconds=3622)["advice"])
-        self.set_kubelet(3621, 3621)
+        self.assertIn(" 3621 ", self.vm("too-big", neededSeconds=3621)["advice"])
+        self.set_kubelet(3620, 3620)
         self.vm("too-big")
-        for periods, causes in (((3622, 300), ["shutdown"]), ((300, 3622), ["disk", "memory"])):
+        for periods, causes in (((3621, 300), ["shutdown"]), ((300, 3621), ["disk", "memory"])):
             self.set_kubelet(*periods)
-            self.assertEqual(advised(RESERVE, self.vm("protected", notAgainst=causes)["advice"]), 258)
+            self.assertEqual(advised(RESERVE, self.vm("protected", notAgainst=causes)["advice"]), 259)
             self.expect(0, "vm-no-time")
-        self.set_kubelet(3622, 3622)
+        self.set_kubelet(3621, 3621)
         self.vm("protected", notAgainst=[], advice=None)
         self.expect(0)
 
@@ -82,7 +82,7 @@ class ReserveTest(DoctorCase):
         self.start(3600)
         self.start(600, 64, name="large")
         for text in (self.text(), self.table()):
-            self.assertEqual(set(re.findall(rf'{RESERVE}:\s+"(\d+)"', text)), {"258", "155"})
+            self.assertEqual(set(re.findall(rf'{RESERVE}:\s+"(\d+)"', text)), {"259", "156"})
 
     def test_no_reserve_is_advised_if_none_would_fit(self):
         self.start(3600, 64)
