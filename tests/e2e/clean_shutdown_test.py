@@ -84,7 +84,7 @@ class CleanShutdownTest(ShutdownStory):
         self.delete_pod()
         self.event("vm", "guest-arrived")
         self.api.call("DELETE", vmis(self.space, "vm"))
-        self.expect_shutdown_by("agent")
+        self.expect_shutdown_by("hook")
         self.assertEqual(self.told("vm", "acpi")[0]["node"], "n2")
 
     def test_4_an_unschedulable_target_ends_the_hold(self):
