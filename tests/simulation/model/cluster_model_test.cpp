@@ -72,16 +72,16 @@ TEST_F(ClusterModelTest, TheHookEndsWithItsLease) {
     add({});
     model.evict("a", 60s);
     scheduler.run_for(2s);
-    EXPECT_TRUE(pod_on("n1").write_fifo("hold 7\n"));
+    EXPECT_TRUE(pod_on("n1").hook()->write_fifo("hold 7\n"));
     EXPECT_EQ(until(Happened::sigterm).at, 9s);
-    EXPECT_FALSE(pod_on("n1").write_fifo("hold 7\n"));
+    EXPECT_EQ(pod_on("n1").hook(), nullptr);
     EXPECT_EQ(until(Happened::vmi_ended).detail, "Succeeded");
 }
 
 TEST_F(ClusterModelTest, AHoldSpendsTheGuestsTime) {
     add({.shutdown_time = 5s});
     model.evict("a", 10s);
-    pod_on("n1").write_fifo("hold 15\n");
+    pod_on("n1").hook()->write_fifo("hold 15\n");
     EXPECT_EQ(until(Happened::guest_killed).at, 12s);
 }
 

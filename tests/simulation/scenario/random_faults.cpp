@@ -48,8 +48,9 @@ public:
         }
         for (auto& vm : phase_.vms) {
             if (dice_.chance(0.7)) {
+                // KubeVirt counts whole seconds, so it grants the last one only by chance.
                 const Duration grace = vm.grace;
-                vm.shutdown_time = dice_.between(dice_.one_of({0ms, grace * 2 / 3}), grace);
+                vm.shutdown_time = dice_.between(dice_.one_of({0ms, grace * 2 / 3}), grace - 1s);
             }
         }
         // Otherwise every stop would meet the same moment of the agent's polls.
