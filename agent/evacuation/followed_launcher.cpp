@@ -132,7 +132,8 @@ void FollowedLauncher::pass_domain(const launcher::Domain* domain, SteadyTime no
         status = launcher_facts(*domain);
     }
     status.marked = true;
-    machine_.saw_launcher(status, now, std::chrono::floor<milliseconds>(now - stop_.began()));
+    // Rounded up, so that the machine's deadline is not later than earliest_cancel_at().
+    machine_.saw_launcher(status, now, std::chrono::ceil<milliseconds>(now - stop_.began()));
 }
 
 void FollowedLauncher::on_vmi(migration::VmiFacts vmi, SteadyTime now) {

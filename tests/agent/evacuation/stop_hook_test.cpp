@@ -106,6 +106,14 @@ TEST_F(WholeGraceTest, TheHookIsArmedUntilTheAbortIsDue) {
     EXPECT_EQ(reply().word, Word::shut_down);
 }
 
+TEST_F(WholeGraceTest, AClockWithFractionsOfMillisecondsArmsTheHook) {
+    evacuations->saw_stop_hooks(
+        {{"p1", {.started = clock.steady() - 300us, .found = clock.steady(), .ends_alone = true}}});
+    turn();
+    report_pod();
+    EXPECT_EQ(reply().word, Word::arm);
+}
+
 TEST_F(WholeGraceTest, APossibleCapLimitsTheLeaseUntilTheCauseIsKnown) {
     passed = 40s;
     begin_stop();
