@@ -24,9 +24,10 @@ struct DoctorList {
     bool optional = false;  ///< the checks notice by themselves if these objects are absent
 };
 
+namespace known = kube::resources;
+
 /// Nodes come before the Lease, whose age is measured by their heartbeats.
 std::vector<DoctorList> doctor_lists(const std::string& ns) {
-    namespace known = kube::resources;
     const std::string admission = "admissionregistration.k8s.io";
     const kube::Selection ours{
         .space = ns,
