@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <boost/json/serialize.hpp>
+
 #include "cluster/evacuation/stop_hook_patch.h"
 #include "kube/kubevirt/stop_hook.h"
 #include "simulation/model/fields.h"
